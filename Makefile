@@ -73,10 +73,10 @@ imports: $(STAMP) ## Check that no layer imports from a higher layer
 check: lint types imports test ## Run the lint, types, imports and test targets
 
 schema: $(STAMP) ## Generate the JSON Schema that editors use
-	@$(BIN)/python -m multicast_harness._internal.scenario.schema
+	@$(BIN)/python -m _mcast.scenario.schema
 
 faults: $(STAMP) ## Generate docs/reference/faults.md from the descriptions in the scenario files
-	@$(BIN)/python -m multicast_harness._internal.scenario.faults
+	@$(BIN)/python -m _mcast.scenario.faults
 
 vocabulary: $(STAMP) ## Generate the list of words that anonymised reports may contain
 	@$(BIN)/python tests/pages/generate_vocabulary.py

@@ -21,10 +21,11 @@ import zipfile
 from pathlib import Path, PurePosixPath
 
 import click
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.engine.kernels import building, cache
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.sockets.platform import cores
+
+from _mcast.cli.shared.progress import ProgressLine
+from _mcast.engine.kernels import building, cache
+from _mcast.errors import HarnessError
+from _mcast.net.sockets.platform import cores
 
 LICENCES = ("COPYING", "LICENSES/preferred/GPL-2.0", "LICENSES/exceptions/Linux-syscall-note")
 PATCH = "harness.patch"

@@ -22,11 +22,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
-from multicast_harness._internal import caches
-from multicast_harness._internal.cli.shared import heartbeat, progress
-from multicast_harness._internal.engine.common.priority import can_raise_priority
-from multicast_harness._internal.engine.runner import sensitivity
 
+from _mcast import caches
+from _mcast.cli.shared import heartbeat, progress
+from _mcast.engine.common.priority import can_raise_priority
+from _mcast.engine.runner import sensitivity
 from support.fakes.kernel_wheel import shadow_kernel_wheel
 from support.processes.warm_python import serve
 from tests.durations import Recorder, read_stored

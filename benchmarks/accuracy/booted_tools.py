@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import NamedTuple
 
 from multicast_harness import check_change
-
 from support.changes.rollouts.rollouts import ROLLOUTS
 
 NETPLAN = "arista-second-link", "etc/netplan/00-installer-config.yaml"

@@ -30,9 +30,8 @@ from dataclasses import replace
 from pathlib import Path
 from random import Random
 
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.calibration.inference import Finding, infer
-
+from _mcast.scenario import profiles
+from _mcast.testing.calibration.inference import Finding, infer
 from benchmarks.accuracy.calibration_cases import scenarios
 from benchmarks.accuracy.calibration_cases.switches import KINDS, RandomSwitch
 from support.fakes import emulated_bench

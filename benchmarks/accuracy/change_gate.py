@@ -25,9 +25,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 from support.changes.labelled_edits.cases import Case, every_edit, generate, make_case
 from support.changes.labelled_edits.sites import EDITS, PLATFORMS
 

@@ -31,7 +31,6 @@ from functools import partial
 from pathlib import Path
 
 from multicast_harness import Budget, Faults, Lab, Nemesis, Node, replay_faults, search_faults
-
 from support import REPOSITORY
 from support.seeds import parse_seeds
 

@@ -22,23 +22,14 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import LoadedVariant, files, load
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.scenario.source import (
-    Mapping,
-    Node,
-    Scalar,
-    Sequence,
-    duration,
-    parse,
-    put,
-    to_data,
-)
-from multicast_harness._internal.search.fix.search import SearchResult, apply_changes, find_fixes
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.scenario.loader import LoadedVariant, files, load
+from _mcast.scenario.model import VariantRole
+from _mcast.scenario.source import Mapping, Node, Scalar, Sequence, duration, parse, put, to_data
+from _mcast_site.search.fix.search import SearchResult, apply_changes, find_fixes
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
 Place = tuple[str, ...]

@@ -19,8 +19,8 @@ from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import patch
 
-from multicast_harness._internal.testing.fixture import open_lab, session
-from multicast_harness._internal.testing.fixture.lab import Lab
+from _mcast.testing.fixture import open_lab, session
+from _mcast.testing.fixture.lab import Lab
 
 NETWORK = """\
 scenario: Three paths

@@ -25,7 +25,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness import check_change, rehearse
-
 from support.changes.layout_changes.generator import Case, general_changes
 from support.changes.layout_changes.model import Health, Parameters
 from support.changes.layout_changes.multicast_changes import MULTICAST_LAYOUTS, multicast_changes

@@ -24,16 +24,15 @@ from dataclasses import replace
 from itertools import product
 from pathlib import Path
 
+from _mcast.analysis.explanation import Explanation, explain
+from _mcast.analysis.explanation.programs.losses import find_losses
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.program_log import find_output
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.types.model import ActionKind, Cast, Plan, PlanStream
+from _mcast.plan.types.programs import PlanProgram, ProgramControl, ProgramOperation
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.explanation import Explanation, explain
-from multicast_harness._internal.analysis.explanation.programs.losses import find_losses
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.program_log import find_output
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, Plan, PlanStream
-from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramControl, ProgramOperation
-
 from support.scenarios import feed
 from support.scenarios.bundled import PLANS
 

@@ -27,10 +27,9 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.ingest.outputs.read import read
-
+from _mcast_site.facts import Fact
+from _mcast_site.ingest.outputs.base.parsed_output import ParsedOutput
+from _mcast_site.ingest.outputs.read import read
 from benchmarks.accuracy.sample_corpora import PROMPTS, SYSLOG, Sample, load_samples
 
 _SNOOPING = {"Snooping", "QuerierSeen", "NoQuerier", "RouterPorts", "Members", "GroupReported", "GroupJoined"}

@@ -24,12 +24,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from _mcast.errors import HarnessError
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.devices import Device
+from _mcast_site.model.port_index import carried_vlans, untagged_vlan
+from _mcast_site.model.switchports import switchports
 from multicast_harness import check_change
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.port_index import carried_vlans, untagged_vlan
-from multicast_harness._internal.site.switchports import switchports
 
 NODES = 3
 MISTAKE = "wrong-port"

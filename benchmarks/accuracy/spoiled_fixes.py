@@ -30,18 +30,18 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.resolve.names import ErrorCollector
+from _mcast.plan.resolve.times import TimeResolver
+from _mcast.scenario.fields import Moment
+from _mcast.scenario.loader import LoadedVariant, files, load
+from _mcast.scenario.source import read, to_data
+from _mcast.scenario.values import parse_time
+from _mcast.testing.scenario_data import dump_scenario
 from multicast_harness import predict
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.scenario.fields import Moment
-from multicast_harness._internal.scenario.loader import LoadedVariant, files, load
-from multicast_harness._internal.scenario.source import read, to_data
-from multicast_harness._internal.scenario.values import parse_time
-from multicast_harness._internal.testing.scenario_data import dump_scenario
 
 Data = dict[str, Any]
 SCENARIOS = Path(__file__).parents[2] / "scenarios"

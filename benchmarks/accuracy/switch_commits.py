@@ -28,14 +28,9 @@ from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
 
-from multicast_harness._internal.emit.differences import (
-    settings_differ,
-    supports,
-    verify_commands,
-    write_change,
-)
-from multicast_harness._internal.ingest.configs.read import Configuration, detect_platform, read
-from multicast_harness._internal.secrets import HIDDEN
+from _mcast.secrets import HIDDEN
+from _mcast_site.emit.differences import settings_differ, supports, verify_commands, write_change
+from _mcast_site.ingest.configs.read import Configuration, detect_platform, read
 
 OUTCOMES = ("commands", "with manual lines", "withheld", "wrong")
 SUFFIXES = frozenset({"", ".cfg", ".conf", ".config", ".rsc", ".set", ".txt"})

@@ -25,7 +25,6 @@ from pathlib import Path
 from random import Random
 
 import multicast_harness as mcast
-
 from support.sites.symptom_sites import NODES, PHASES, Evidence, Fault, write_case
 
 _OF_NETWORK = ("no-querier", "querier-in-other-vlan", "provider")

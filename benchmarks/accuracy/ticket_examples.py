@@ -15,9 +15,9 @@ import textwrap
 from collections import Counter
 from pathlib import Path
 
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines, parse_prompt
-from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
-from multicast_harness._internal.ingest.tickets.reading import read_ticket
+from _mcast_site.ingest.outputs.base.text import numbered_lines, parse_prompt
+from _mcast_site.ingest.tickets.cisco import CiscoEditor
+from _mcast_site.ingest.tickets.reading import read_ticket
 
 PLATFORMS = {"ios": "cisco-ios", "nxos": "cisco-nxos", "eos": "arista-eos"}
 SWITCHING = re.compile(r"(?:l2_|l3_|lag_|lacp_|acl_)?interfaces|vlans|lacp|acls")

@@ -33,17 +33,17 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-import multicast_harness as mcast
 import yaml
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.review.model import ControlState
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.scenario.loader import files, load
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.testing.scenario_data import dump_scenario, variant_changes
 
+import multicast_harness as mcast
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.review.model import ControlState
+from _mcast.errors import HarnessError
+from _mcast.scenario.loader import files, load
+from _mcast.scenario.model import VariantRole
+from _mcast.scenario.source import parse, to_data
+from _mcast.testing.scenario_data import dump_scenario, variant_changes
 from benchmarks.accuracy.symptom_matches import KINDS, random_evidence, random_fault
 from support import REPOSITORY
 from support.seeds import parse_seeds

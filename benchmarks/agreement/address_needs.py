@@ -22,9 +22,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from _mcast.engine.kernels import cache
 from multicast_harness import check_change
-from multicast_harness._internal.engine.kernels import cache
-
 from support.changes.address_edits.edits import Case, generate
 from support.changes.address_edits.kernel import Failure, failed_probes
 from support.changes.address_edits.site import NODES, RING

@@ -25,10 +25,9 @@ from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.scenario.loader import LoadedVariant
 from multicast_harness import check_change, open_lab, run_scenario, scenario_from_data
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.scenario.loader import LoadedVariant
-
 from support.changes.host_fixes import COROSYNC, DOCUMENTED, NODES, Cluster, Variation, generate_variations
 from support.scenarios.system_image import SYSTEM_IMAGE
 

@@ -15,16 +15,16 @@ import multiprocessing
 import tempfile
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.cluster_log import ClusterLog
-from multicast_harness._internal.analysis.observations.model import ToolRecord
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.netns.workloads.probe_process import find
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.session import run_plan
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import load
+from _mcast.analysis.observations.cluster_log import ClusterLog
+from _mcast.analysis.observations.model import ToolRecord
+from _mcast.analysis.observations.record import read
+from _mcast.engine.netns.workloads.probe_process import find
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.session import run_plan
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.loader import load
 
 FAULT_S, END_S = 5.0, 40.0
 SCENARIO = """\

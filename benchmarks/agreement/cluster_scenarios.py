@@ -18,16 +18,16 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant, load
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+from _mcast.analysis.verdicts.crashes import RING_MERGE
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant, load
+from _mcast.scenario.sections.tools import CorosyncUse
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
 MAX_SEEDS = 3

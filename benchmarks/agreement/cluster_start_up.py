@@ -24,13 +24,13 @@ from fnmatch import fnmatch
 from pathlib import Path
 
 import yaml
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.session import run_plan
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.session import run_plan
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 from benchmarks.agreement.cluster_agreement_cases.comparison import trace
 from benchmarks.agreement.cluster_agreement_cases.generator import TRANSPORTS
 

@@ -14,9 +14,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.cluster_config.old_versions import corosync_3_errors
-from multicast_harness._internal.scenario.cluster_config.read import read
+from _mcast.errors import ScenarioError
+from _mcast.scenario.cluster_config.old_versions import corosync_3_errors
+from _mcast.scenario.cluster_config.read import read
 
 FLAG = ("0", "1", "1", "1", "yes", "2", "256")
 VALUES = {

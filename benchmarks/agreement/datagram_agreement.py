@@ -24,8 +24,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.dispatch import Runs
-
+from _mcast.engine.runner.dispatch import Runs
 from benchmarks.agreement.datagram_agreement_cases.comparison import (
     DELIVERIES_FILE,
     Compared,

@@ -27,7 +27,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
+from _mcast.engine.virtual.cpu_affinity import pinned_to_one_cpu
 
 ROOT = Path(__file__).resolve().parents[2]
 TIMEOUT_S = 2400

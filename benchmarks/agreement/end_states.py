@@ -31,15 +31,14 @@ from pathlib import Path
 from random import Random
 from unittest.mock import patch
 
+from _mcast.verdict import decide
+from _mcast_site.api import changes, rehearsing
+from _mcast_site.changes.change_check import gate
+from _mcast_site.changes.change_check.cluster_needs import findings
+from _mcast_site.changes.change_check.line_diff import Downtime, Unverified
+from _mcast_site.changes.change_check.report import ChangeReport
+from _mcast_site.rollouts.rehearsal import end_state
 from multicast_harness import check_change, rehearse
-from multicast_harness._internal.api import changes, rehearsing
-from multicast_harness._internal.changes.change_check import gate
-from multicast_harness._internal.changes.change_check.cluster_needs import findings
-from multicast_harness._internal.changes.change_check.line_diff import Downtime, Unverified
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.rollouts.rehearsal import end_state
-from multicast_harness._internal.verdict import decide
-
 from support.changes.address_edits import edits as address_edits
 from support.changes.layout_changes import generator
 from support.changes.procedures import development, held_out

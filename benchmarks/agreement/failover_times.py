@@ -28,10 +28,10 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from multicast_harness import Outcome, run_scenario
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.stored_runs import load
 
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.stored_runs import load
+from multicast_harness import Outcome, run_scenario
 from support.seeds import parse_seeds
 
 FAULT_S = 10

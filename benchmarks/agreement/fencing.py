@@ -25,8 +25,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from multicast_harness import Outcome, predict, run_scenario
 
+from multicast_harness import Outcome, predict, run_scenario
 from support.seeds import parse_seeds
 
 FAULT_S = 35

@@ -23,8 +23,6 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from multicast_harness import check_change
-
 from benchmarks.agreement.firewall_change_cases.kernel import become_root
 from benchmarks.agreement.firewall_change_cases.pairs import (
     DROPS_MORE,
@@ -33,6 +31,7 @@ from benchmarks.agreement.firewall_change_cases.pairs import (
     Pair,
     measure_pair,
 )
+from multicast_harness import check_change
 
 MAX_UNVERIFIED = 0.2
 STATUSES = ("passed", "failed", "unverified")

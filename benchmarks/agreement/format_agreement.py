@@ -21,9 +21,8 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.dispatch import Runs
-
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.dispatch import Runs
 from benchmarks.agreement.format_agreement_cases.comparison import (
     VERDICTS_FILE,
     Compared,

@@ -22,10 +22,9 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.scenario.loader import LoadedVariant, files, load
-
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.errors import HarnessError
+from _mcast.scenario.loader import LoadedVariant, files, load
 from benchmarks.agreement.harmless_edits_cases.comparison import Trial, generated_variant
 from support import REPOSITORY
 from support.seeds import parse_seeds

@@ -26,12 +26,11 @@ import sys
 import tempfile
 from pathlib import Path
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.stored_runs import load
 from multicast_harness import Outcome, run_scenario
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.stored_runs import load
-
 from support.scenarios.routed_joins import (
     DROP_QUERIES,
     DROP_REPORTS,

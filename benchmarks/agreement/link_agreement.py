@@ -30,11 +30,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.plan.build import build_all
-
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.plan.build import build_all
 from benchmarks.agreement.link_agreement_cases.comparison import (
     Difference,
     Ending,

@@ -22,8 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.engine.kernels import cache
-
+from _mcast.engine.kernels import cache
 from support.reference import cases, comparison, machine, networks
 
 

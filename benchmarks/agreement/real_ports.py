@@ -20,9 +20,9 @@ from pathlib import Path
 from random import Random
 
 import networkx
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.engine.kernels import cache
+from _mcast.plan.build import build_all
 from support.reference import machine
 
 VLANS = (1, 10, 20)

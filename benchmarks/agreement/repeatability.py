@@ -26,8 +26,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.folder import RECORDS
-
+from _mcast.engine.runner.folder import RECORDS
 from benchmarks.speed import failover_tests
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"

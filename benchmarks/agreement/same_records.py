@@ -23,11 +23,11 @@ from collections import Counter
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.folder import RECORDS
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.loader import files
+from _mcast.engine.runner.folder import RECORDS
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
+from _mcast.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 FILES = (

@@ -19,16 +19,16 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Phase
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.backends import DEFAULT, MODEL, create, names
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.loader import files
+from _mcast.analysis.observations.model import Phase
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.backends import DEFAULT, MODEL, create, names
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HostError
+from _mcast.plan.build import build_all
+from _mcast.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 BUILDERS = ("netns", "mininet")

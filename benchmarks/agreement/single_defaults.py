@@ -24,22 +24,21 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.batch.alternatives import with_alternatives
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.review.checks import reviewed_outcome
-from multicast_harness._internal.engine.runner.sensitivity import STRICT_ALTERNATIVES
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import plan_control
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value, with_values
-
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.batch.alternatives import with_alternatives
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.review.checks import reviewed_outcome
+from _mcast.engine.runner.sensitivity import STRICT_ALTERNATIVES
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.controls import plan_control
+from _mcast.plan.types.model import Plan
+from _mcast.scenario import profiles
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.alternatives import alternatives, format_value, with_values
 from .strict_mode import bundled_variants
 
 

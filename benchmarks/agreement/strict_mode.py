@@ -28,25 +28,24 @@ from pathlib import Path
 from random import Random
 from unittest.mock import patch
 
-from multicast_harness._internal.analysis.verdicts import assumptions as selection
-from multicast_harness._internal.engine.batch import cache
-from multicast_harness._internal.engine.batch.alternatives import Evaluation, plan_sensitivity
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.batch.repetitions import with_repetitions
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.sensitivity import (
+from _mcast.analysis.verdicts import assumptions as selection
+from _mcast.engine.batch import cache
+from _mcast.engine.batch.alternatives import Evaluation, plan_sensitivity
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.batch.repetitions import with_repetitions
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.sensitivity import (
     STRICT_ALTERNATIVES,
     Sensitivity,
     Unknown,
     unknown_of,
     vendor_defaults,
 )
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario import loader
-from multicast_harness._internal.scenario.loader import LoadedVariant
-
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.scenario import loader
+from _mcast.scenario.loader import LoadedVariant
 from support.scenarios import vendor_networks
 
 _SCENARIOS = Path(__file__).parents[2] / "scenarios"

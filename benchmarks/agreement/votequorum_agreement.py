@@ -24,9 +24,9 @@ from functools import partial
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
-from multicast_harness._internal.net.protocols.quorum.votequorum import VoteQuorum
-from multicast_harness._internal.net.wire.quorum import NodeInfo
+from _mcast.net.protocols.quorum.config import QuorumConfig
+from _mcast.net.protocols.quorum.votequorum import VoteQuorum
+from _mcast.net.wire.quorum import NodeInfo
 
 STEPS = 8
 PARTITIONS = 3

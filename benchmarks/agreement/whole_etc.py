@@ -24,10 +24,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.engine.images.preparation import prepare
-from multicast_harness._internal.image_sources import parse_source
-from multicast_harness._internal.rollouts.boot_check.image_choice import BASE_PACKAGES
-
+from _mcast.engine.images.preparation import prepare
+from _mcast.image_sources import parse_source
+from _mcast_site.rollouts.boot_check.image_choice import BASE_PACKAGES
 from support.properties import answers, inputs
 from support.properties.generator import Experiment
 from support.properties.whole_etc import with_etc_of

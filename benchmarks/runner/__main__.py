@@ -15,8 +15,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import NamedTuple
 
-from multicast_harness._internal.errors import ExitCode
-
+from _mcast.errors import ExitCode
 from benchmarks.runner.index import INDEX, Benchmark, format_duration, load_index
 from benchmarks.runner.prerequisites import find_skip_reason
 

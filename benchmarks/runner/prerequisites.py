@@ -7,9 +7,8 @@ import shutil
 from functools import cache
 from importlib.util import find_spec
 
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HarnessError
-
+from _mcast.engine.runner import backends
+from _mcast.errors import HarnessError
 from benchmarks.accuracy.systemd_nodes.sandbox import find_missing_prerequisite
 from benchmarks.agreement.host_tool_cases.comparison import IFUPDOWN_PACKAGES
 from benchmarks.agreement.runbook_lab.machine import TOOLS

@@ -31,11 +31,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal import caches
-from multicast_harness._internal.engine.runner.load import real_time_s
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.loader import files
-
+from _mcast import caches
+from _mcast.engine.runner.load import real_time_s
+from _mcast.plan.build import build_all
+from _mcast.scenario.loader import files
 from support import REPOSITORY
 
 MAX_BUNDLED_RATIO = 1.05

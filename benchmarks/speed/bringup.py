@@ -36,17 +36,16 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.linux import link_states, messages
-from multicast_harness._internal.engine.netns.linux.namespaces import (
+from _mcast.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec
+from _mcast.engine.netns.linux import link_states, messages
+from _mcast.engine.netns.linux.namespaces import (
     CLONE_NEWNET,
     create_namespace,
     inside,
     raise_fd_limit,
     unshare,
 )
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
 from benchmarks.speed.peers.bare_netlink import BareNetwork
 
 SIZES = "10,50,200,500,1000,10x50"

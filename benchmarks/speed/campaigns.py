@@ -15,13 +15,12 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.batch.dask_cluster import Cluster
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.testing.what_if.answer import Row, answers
-from multicast_harness._internal.testing.what_if.question import Question, read_axes
-
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.batch.dask_cluster import Cluster
+from _mcast.engine.runner import backends
+from _mcast.scenario.loader import load
+from _mcast.testing.what_if.answer import Row, answers
+from _mcast.testing.what_if.question import Question, read_axes
 from support.processes.dask_cluster import dask_cluster
 
 SCENARIO = """\

@@ -21,14 +21,14 @@ import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, Record
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.netns.lab import Lab
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.engine.netns.workloads.probe_process import find
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
+from _mcast.analysis.observations.model import ClusterFormed, Record
+from _mcast.engine.common.base import Options
+from _mcast.engine.netns.lab import Lab
+from _mcast.engine.netns.linux.userns import isolate
+from _mcast.engine.netns.workloads.probe_process import find
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: a ring

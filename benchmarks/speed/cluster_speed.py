@@ -17,8 +17,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 
 HEALTHY = """\
 scenario: A healthy ring

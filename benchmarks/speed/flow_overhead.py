@@ -21,11 +21,10 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 import multicast_harness
-
 from benchmarks.speed.user_programs import dead_querier, measure
 
 LIMIT = 0.10
-WATCH = "multicast_harness/_internal/engine/netns/workloads/multicast_watch/watch.py"
+WATCH = "_mcast/engine/netns/workloads/multicast_watch/watch.py"
 
 
 def cpu_time_s(process: int | str) -> float:

@@ -28,11 +28,11 @@ from itertools import product
 from pathlib import Path
 from typing import NamedTuple
 
+from _mcast.engine.common.corosync_config import configuration
+from _mcast.engine.kernels import cache
+from _mcast.plan.build import build_all
+from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
 from multicast_harness import HostError, open_lab, run_scenario
-from multicast_harness._internal.engine.common.corosync_config import configuration
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
 
 STARTUP_S = 10
 HEADER = (

@@ -22,15 +22,15 @@ import time
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Arrived, Record
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.traffic import TrafficSockets
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
+from _mcast.analysis.observations.model import Arrived, Record
+from _mcast.engine.netns.linux.userns import isolate
+from _mcast.engine.netns.network.devices import Devices
+from _mcast.engine.netns.recording.clock import Clock
+from _mcast.engine.netns.workloads.traffic import TrafficSockets
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: full mesh

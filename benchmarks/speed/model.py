@@ -30,11 +30,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.engine.model.simulation import Simulation
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.engine.model.simulation import Simulation
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
 
 ROOT = Path(__file__).resolve().parents[2]
 QUERY_INTERVAL_S = 125

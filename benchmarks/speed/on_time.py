@@ -18,7 +18,7 @@ import sys
 import time
 from contextlib import nullcontext
 
-from multicast_harness._internal.engine.common.priority import can_raise_priority, raised_priority
+from _mcast.engine.common.priority import can_raise_priority, raised_priority
 
 EVERY_S = 0.002
 

@@ -12,8 +12,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 PORTS, VLANS = 40, 100
 CASES = ((5, 3), (50, 3), (5, 200), (50, 2000))

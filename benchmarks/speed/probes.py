@@ -30,23 +30,18 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerReceived,
-    Event,
-    ProbeProgram,
-    RequestSent,
-)
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient
-from multicast_harness._internal.net.protocols.probes.ssmping_config import SsmpingConfig, SsmpingServerConfig
-from multicast_harness._internal.net.protocols.probes.ssmping_server import SsmpingServer
-from multicast_harness._internal.net.sockets.driver import Driver
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import grow_buffer
+from _mcast.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import isolate
+from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from _mcast.net.protocols.probes.program import AnswerReceived, Event, ProbeProgram, RequestSent
+from _mcast.net.protocols.probes.ssmping import SsmpingClient
+from _mcast.net.protocols.probes.ssmping_config import SsmpingConfig, SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_server import SsmpingServer
+from _mcast.net.sockets.driver import Driver
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import grow_buffer
 
 GROUP = IPv4Address("239.192.55.50")
 DELIVERIES_A_SECOND = 60_000

@@ -25,16 +25,17 @@ from dataclasses import replace
 from itertools import cycle, islice, pairwise
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.stored_runs import load
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.html.grid import Result, render_grid, result_of
-from multicast_harness._internal.reporting.html.report import Run, report
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
+
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.stored_runs import load
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.html.grid import Result, render_grid, result_of
+from _mcast.reporting.html.report import Run, report
 
 ROOT = Path(__file__).resolve().parents[2]
 LONG = ROOT / "scenarios" / "probe-tools" / "proxmox-ten-minutes.scenario.yaml"

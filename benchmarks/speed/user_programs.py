@@ -26,9 +26,8 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from multicast_harness import HostError, Lab, open_lab
-
 from benchmarks.speed import failover_tests
+from multicast_harness import HostError, Lab, open_lab
 
 EXAMPLE = Path(__file__).resolve().parents[2] / "examples" / "python-cluster"
 DAEMONS = ("corosync", "pacemaker", "etcd", "sentinel")

@@ -24,11 +24,11 @@ import time
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.engine.kernels import cache
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
 
 ROOT = Path(__file__).resolve().parents[2]
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
-from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES
+from _mcast_site.diagnosis.cause_types import KnownCause, Level
+from _mcast_site.diagnosis.causes import KNOWN_CAUSES
 
 PAGE = Path(__file__).resolve().parents[1] / "reference" / "causes.md"
 INTRODUCTION = """\

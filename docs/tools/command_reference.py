@@ -13,7 +13,8 @@ from pathlib import Path
 from unittest import mock
 
 import click
-from multicast_harness._internal.cli import _GROUPS, cli, execute
+
+from _mcast.cli import _GROUPS, cli, execute
 
 PAGE = Path(__file__).resolve().parents[1] / "reference" / "command-line.md"
 INTRODUCTION = """\

@@ -14,15 +14,16 @@ import sys
 import tempfile
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.folder import PLAN
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.tui.screen import Frame
-from multicast_harness._internal.reporting.tui.snapshot import Ports
 from rich.console import Console
+
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.folder import PLAN
+from _mcast.errors import ExitCode
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.reporting.tui.screen import Frame
+from _mcast.reporting.tui.snapshot import Ports
 
 ROOT = Path(__file__).resolve().parents[2]
 IMAGES = ROOT / "docs" / "images"

@@ -18,27 +18,27 @@ if TYPE_CHECKING:
 
 def load_command(name: str) -> click.Command:
     """Return a subcommand of ``mcast`` that the site tools implement."""
-    from .cli import site_commands  # noqa: PLC0415
+    from _mcast_site.cli import commands as site_commands  # noqa: PLC0415
 
     return site_commands.load_command(name)
 
 
 def load_inspector() -> HostInspector:
     """Return the inspector that diagnoses the state of a lab's hosts."""
-    from .case.lab_inspector import LabInspector  # noqa: PLC0415
+    from _mcast_site.case.lab_inspector import LabInspector  # noqa: PLC0415
 
     return LabInspector()
 
 
 def declared_advice(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """Return the commands and the plan of the fix that a run's scenario file defines, or None."""
-    from .changes import advice  # noqa: PLC0415
+    from _mcast_site.changes import advice  # noqa: PLC0415
 
     return advice.declared_advice(outcome)
 
 
 def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """Like ``declared_advice``, but search for a fix if the file defines none. Raises ScenarioError."""
-    from .changes import advice  # noqa: PLC0415
+    from _mcast_site.changes import advice  # noqa: PLC0415
 
     return advice.advice_for(outcome)

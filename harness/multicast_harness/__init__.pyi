@@ -1,59 +1,44 @@
 # The lazy exports of __init__.py, for type checkers and editors.
 
-from multicast_harness._internal.analysis.explanation.model import Explanation
-from multicast_harness._internal.analysis.observations.model import NodeReset
-from multicast_harness._internal.api.auditing import audit
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.api.diagnosing import diagnose_case
-from multicast_harness._internal.api.explaining import explain
-from multicast_harness._internal.api.fixing import find_fix, verify_fix
-from multicast_harness._internal.api.graphs import from_networkx, to_networkx
-from multicast_harness._internal.api.importing import import_configurations
-from multicast_harness._internal.api.labs import open_lab
-from multicast_harness._internal.api.rehearsing import rehearse
-from multicast_harness._internal.api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
-from multicast_harness._internal.api.searching import replay_faults, search_faults
-from multicast_harness._internal.api.writing import write_fix
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.case.run import Case
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.planned.folder import UnwritableFixError, WrittenFix
-from multicast_harness._internal.engine.common.base import Backend
-from multicast_harness._internal.engine.common.programs import ProgramStartError
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.netns.links.wiring import Wiring
-from multicast_harness._internal.engine.runner.backends import register
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import (
-    ArgumentError,
-    ExitCode,
-    HarnessError,
-    HostError,
-    LabError,
-    ScenarioError,
-)
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
-from multicast_harness._internal.scenario.loader import LoadedVariant, load
-from multicast_harness._internal.search.audit.model import AuditResult
-from multicast_harness._internal.search.faults.loop import Budget
-from multicast_harness._internal.search.faults.nemesis import Nemesis
-from multicast_harness._internal.search.faults.result import SearchFailure, SearchResult
-from multicast_harness._internal.search.faults.space import Faults
-from multicast_harness._internal.search.fix.result import FixResult
-from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.testing.fixture import (
-    Lab,
-    LabFailure,
-    MulticastFlow,
-    MulticastState,
-    Node,
-    OutputLine,
-    Program,
-)
+from _mcast.analysis.explanation.model import Explanation
+from _mcast.analysis.observations.model import NodeReset
+from _mcast.api.explaining import explain
+from _mcast.api.graphs import from_networkx, to_networkx
+from _mcast.api.labs import open_lab
+from _mcast.api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
+from _mcast.api.searching import replay_faults, search_faults
+from _mcast.assumptions import Assumption
+from _mcast.engine.common.base import Backend
+from _mcast.engine.common.programs import ProgramStartError
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.netns.links.wiring import Wiring
+from _mcast.engine.runner.backends import register
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import Prediction
+from _mcast.errors import ArgumentError, ExitCode, HarnessError, HostError, LabError, ScenarioError
+from _mcast.plan.build import build, build_all
+from _mcast.plan.live_steps import StepError
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant, load
+from _mcast.search.faults.loop import Budget
+from _mcast.search.faults.nemesis import Nemesis
+from _mcast.search.faults.result import SearchFailure, SearchResult
+from _mcast.search.faults.space import Faults
+from _mcast.testing.fixture import Lab, LabFailure, MulticastFlow, MulticastState, Node, OutputLine, Program
+from _mcast_site.api.auditing import audit
+from _mcast_site.api.changes import check_change
+from _mcast_site.api.diagnosing import diagnose_case
+from _mcast_site.api.fixing import find_fix, verify_fix
+from _mcast_site.api.importing import import_configurations
+from _mcast_site.api.rehearsing import rehearse
+from _mcast_site.api.writing import write_fix
+from _mcast_site.case.run import Case
+from _mcast_site.changes.change_check.report import ChangeReport
+from _mcast_site.changes.planned.folder import UnwritableFixError, WrittenFix
+from _mcast_site.model.changes import SiteChange
+from _mcast_site.rollouts.rehearsal.result import Rehearsal
+from _mcast_site.search.audit.model import AuditResult
+from _mcast_site.search.fix.result import FixResult
 
 __version__: str
 __all__ = [

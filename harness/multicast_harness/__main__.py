@@ -1,6 +1,6 @@
 """Entry point for ``python -m multicast_harness``, which is equivalent to the ``mcast`` command."""
 
-from multicast_harness._internal.cli import main
+from _mcast.cli import main
 
 if __name__ == "__main__":
     main()

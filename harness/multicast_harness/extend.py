@@ -3,16 +3,16 @@
 The guide "Extending the harness" has an example of each.
 """
 
-from multicast_harness._internal.analysis.observations.model import Arrived, Membership, Sent
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.engine.common.base import Backend
-from multicast_harness._internal.engine.runner.backends import register
-from multicast_harness._internal.facts import Family, QuerierSeen
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.syntax.blocks import statements
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.site.devices import Device, state
+from _mcast.analysis.observations.model import Arrived, Membership, Sent
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.engine.common.base import Backend
+from _mcast.engine.runner.backends import register
+from _mcast_site.facts import Family, QuerierSeen
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
+from _mcast_site.ingest.configs.base.platform import Platform
+from _mcast_site.ingest.configs.syntax.blocks import statements
+from _mcast_site.ingest.outputs.base.output_format import ParseContext, define_format
+from _mcast_site.model.devices import Device, state
 
 __all__ = [
     "Arrived",

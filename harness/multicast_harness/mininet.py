@@ -3,7 +3,7 @@
 ``SWITCHES`` maps the names that ``mn --switch`` accepts to subclasses of ``SnoopingSwitch``.
 """
 
-from multicast_harness._internal.engine.mininet_addon.switches import CLASSES as SWITCHES
-from multicast_harness._internal.engine.mininet_addon.switches import SnoopingSwitch
+from _mcast.engine.mininet_addon.switches import CLASSES as SWITCHES
+from _mcast.engine.mininet_addon.switches import SnoopingSwitch
 
 __all__ = ["SWITCHES", "SnoopingSwitch"]

@@ -12,23 +12,23 @@ from itertools import count
 from random import Random
 from unittest import mock
 
-from multicast_harness._internal.net.protocols import election, learning, snooping
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Effect, ForwardingMode, Send, TableChange
-from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingTables
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.queued_membership import GroupQueue
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.pim import carries_pim
-from multicast_harness._internal.plan.settings.behaviour import factory_defaults
-from multicast_harness._internal.plan.settings.mld import mld_factory_defaults
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.model import Value
-from multicast_harness._internal.testing.calibration.bench import Bench
-from multicast_harness._internal.testing.calibration.inference import LINK_LOCAL, MLD_VERSION, Finding
-from multicast_harness._internal.testing.calibration.procedure import MAX_TIMER_S, Procedure
+from _mcast.net.protocols import election, learning, snooping
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Effect, ForwardingMode, Send, TableChange
+from _mcast.net.protocols.forwarding_rules import ForwardingTables
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.queued_membership import GroupQueue
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.pim import carries_pim
+from _mcast.plan.settings.behaviour import factory_defaults
+from _mcast.plan.settings.mld import mld_factory_defaults
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.model import Value
+from _mcast.testing.calibration.bench import Bench
+from _mcast.testing.calibration.inference import LINK_LOCAL, MLD_VERSION, Finding
+from _mcast.testing.calibration.procedure import MAX_TIMER_S, Procedure
 
 PORTS = ("a", "b", "c", "d")
 UPLINK = "uplink"

@@ -11,12 +11,12 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Arrived, Ended, Record, Sent, Started
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.model import Arrived, Ended, Record, Sent, Started
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import (
     Action,
     Audience,
     Cast,
@@ -30,7 +30,7 @@ from multicast_harness._internal.plan.types.model import (
     Port,
     Subject,
 )
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.scenario.profiles import DataPlane
 
 GROUP = IPv4Address("239.192.0.1")
 FILE = Path("scenarios/querier/querier-lost.scenario.yaml")

@@ -16,17 +16,11 @@ import os
 import time
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import (
-    Arrived,
-    HostDisturbance,
-    Membership,
-    Phase,
-    Sent,
-)
-from multicast_harness._internal.engine.common.base import Emit, Options
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from _mcast.analysis.observations.model import Arrived, HostDisturbance, Membership, Phase, Sent
+from _mcast.engine.common.base import Emit, Options
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError, LabError
+from _mcast.plan.types.model import Cast, Plan, PlanStream
 
 NAMES = ("fake", "fake-hostless", "fake-virtual")
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePath
 
-from multicast_harness._internal.engine.images.limits import host_architecture
+from _mcast.engine.images.limits import host_architecture
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -4,7 +4,8 @@ import os
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
+
+from _mcast.engine.kernels import cache
 
 
 def shadow_kernel_wheel(patch: pytest.MonkeyPatch, folder: Path) -> Path:

@@ -5,13 +5,7 @@ import math
 from itertools import count
 from operator import attrgetter
 
-from multicast_harness._internal.net.protocols.probes.program import (
-    Endpoint,
-    IncomingDatagram,
-    JoinRequest,
-    ProbeExited,
-    Transmit,
-)
+from _mcast.net.protocols.probes.program import Endpoint, IncomingDatagram, JoinRequest, ProbeExited, Transmit
 
 DELAY_S = 0.001
 

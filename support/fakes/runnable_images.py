@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from unittest import mock
 
-from multicast_harness._internal import caches
+from _mcast import caches
 
 
 def image_cache_in(folder: Path) -> AbstractContextManager[object]:

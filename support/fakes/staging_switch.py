@@ -9,13 +9,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 
-from multicast_harness._internal.engine.netns.external.ports import open_ports
-from multicast_harness._internal.engine.netns.linux.namespaces import (
-    create_namespace,
-    inside,
-    quiet_namespace,
-)
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.engine.netns.external.ports import open_ports
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside, quiet_namespace
+from _mcast.net.sockets.loop import Loop
 
 
 @dataclass(frozen=True)

@@ -26,8 +26,8 @@ def count_work(command: list[str], folder: Path) -> tuple[int, dict[str, int]]:
 def _main() -> None:
     _, result, program, *arguments = sys.argv
     os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
-    from multicast_harness._internal.engine.model import ModelBackend  # noqa: PLC0415  only in the new interpreter
-    from multicast_harness._internal.plan import build  # noqa: PLC0415
+    from _mcast.engine.model import ModelBackend  # noqa: PLC0415  only in the new interpreter
+    from _mcast.plan import build  # noqa: PLC0415
 
     counts = Counter(plans=0, predictions=0)
 

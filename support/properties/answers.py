@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.cli import execute
+from _mcast.cli import execute
 
 PASSED, FAILED, UNVERIFIED, REJECTED = "passed", "failed", "unverified", "rejected"
 CHECK, REHEARSE, PREDICT, DIAGNOSE = "check-change", "rehearse", "import and predict", "diagnose"

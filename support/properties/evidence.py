@@ -10,9 +10,8 @@ from dataclasses import dataclass
 from itertools import combinations
 from pathlib import Path
 
+from _mcast_site.case.regression import NoScenarioError
 from multicast_harness import diagnose_case
-from multicast_harness._internal.case.regression import NoScenarioError
-
 from support.sites.pasted_sessions import write
 from support.sites.symptom_sites import Evidence, Fault, loose_files
 

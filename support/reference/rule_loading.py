@@ -6,11 +6,11 @@ import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.engine.child_process import call_in_child
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.net.protocols.firewall.loading import load_doubts, load_ruleset
-from multicast_harness._internal.plan.settings.firewall import read_rules
-from multicast_harness._internal.plan.types.model import FirewallCommand
+from _mcast.engine.child_process import call_in_child
+from _mcast.engine.netns.linux.userns import isolate
+from _mcast.net.protocols.firewall.loading import load_doubts, load_ruleset
+from _mcast.plan.settings.firewall import read_rules
+from _mcast.plan.types.model import FirewallCommand
 
 INTERFACES = ("eth0", "eth1")
 

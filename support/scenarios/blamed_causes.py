@@ -4,8 +4,9 @@ import re
 from pathlib import Path
 
 import yaml
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.expected_faults import explain_expected_fault
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.expected_faults import explain_expected_fault
 
 _LABELS = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8"))
 

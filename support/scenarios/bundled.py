@@ -5,9 +5,9 @@ import os
 import pickle
 from pathlib import Path
 
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import files
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 _SHARED = Path(__file__).parent / "__pycache__" / "bundled-plans"

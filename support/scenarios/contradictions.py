@@ -14,13 +14,13 @@ from ipaddress import ip_address
 from itertools import product
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Arrived, HostDisturbance, Record
-from multicast_harness._internal.analysis.verdicts.clusters import expected_cluster
-from multicast_harness._internal.analysis.verdicts.discovery import first_contact_s
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge, judge_history
-from multicast_harness._internal.analysis.verdicts.pairs import select
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Arrived, HostDisturbance, Record
+from _mcast.analysis.verdicts.clusters import expected_cluster
+from _mcast.analysis.verdicts.discovery import first_contact_s
+from _mcast.analysis.verdicts.judge import Status, judge, judge_history
+from _mcast.analysis.verdicts.pairs import select
+from _mcast.plan.types.model import (
     UNBOUNDED,
     Expectation,
     ExpectCluster,
@@ -38,7 +38,7 @@ from multicast_harness._internal.plan.types.model import (
     ExpectTables,
     Plan,
 )
-from multicast_harness._internal.plan.types.programs import ProgramCheck
+from _mcast.plan.types.programs import ProgramCheck
 
 _Changes = Iterator[dict[str, Any]]
 """The new values of the fields, for each contradiction."""

@@ -2,7 +2,7 @@
 
 import re
 
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.explanation.network_state import NetworkState
 
 _NAME = r"([\w.-]*\w)"
 

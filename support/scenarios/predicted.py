@@ -5,12 +5,12 @@ from __future__ import annotations
 import textwrap
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Ended, Record
-from multicast_harness._internal.engine.model.simulation import Simulation
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Ended, Record
+from _mcast.engine.model.simulation import Simulation
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 
 
 def plan_of(folder: Path, text: str, variant: str = "") -> Plan:

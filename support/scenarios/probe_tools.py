@@ -6,11 +6,11 @@ from dataclasses import fields
 from ipaddress import IPv4Address
 from typing import Any
 
-from multicast_harness._internal.net.protocols.probes.omping_config import TransportMethod
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.site.cluster import Times, Transport
+from _mcast.config.cluster import Times, Transport
+from _mcast.net.protocols.probes.omping_config import TransportMethod
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.omping import PlanOmping
 
 GROUP = IPv4Address("239.192.77.1")
 _SETTINGS = {

@@ -6,12 +6,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.explanation.changed_settings import CITATION_PREFIX
-from multicast_harness._internal.analysis.explanation.model import Explanation
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.predict import predict
-
+from _mcast.analysis.explanation.changed_settings import CITATION_PREFIX
+from _mcast.analysis.explanation.model import Explanation
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.predict import predict
 from support.scenarios.random_changes import PERIOD_S, Data, RandomChanges, plan_from
 
 _SETTLED_S = PERIOD_S - 20

@@ -14,9 +14,9 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
 
 Data = dict[str, Any]
 _Fault = tuple[str, Any]

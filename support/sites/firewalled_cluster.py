@@ -1,10 +1,8 @@
 """The pasted output of a cluster whose nodes have firewalls."""
 
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.facts import (
-    ClusterLink,
-)
-from multicast_harness._internal.ingest.outputs.read import read
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.facts import ClusterLink
+from _mcast_site.ingest.outputs.read import read
 
 PORT, QDEVICE = "host-firewall-cluster-port", "host-firewall-qdevice"
 NODES = ("n1", "n2", "n3")

@@ -3,12 +3,12 @@
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.rollouts.procedures.ordering.safety import predict_harm
-from multicast_harness._internal.rollouts.procedures.ordering.steps import perform
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser, split_step
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.ordering.safety import predict_harm
+from _mcast_site.rollouts.procedures.ordering.steps import perform
+from _mcast_site.rollouts.procedures.ordering.syntax import StepParser, split_step
 
 VLAN = 20
 QUORUM_DEVICE = "device {\nmodel: net\nvotes: 1\nnet {\nhost: 10.0.0.99\nalgorithm: ffsplit\n}\n}"

@@ -3,8 +3,9 @@
 from datetime import UTC, datetime, timedelta
 
 import yaml
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 
 NODES = ("app1", "app2", "app3")
 START = datetime(2025, 3, 11, 2, 14, tzinfo=UTC)

@@ -1,7 +1,7 @@
 """Host configurations in the style of Proxmox VE, for the tests of a rehearsal's hosts."""
 
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.site_network.hosts import Host
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.site_network.hosts import Host
 
 LACP = "lacp=active bond_mode=balance-tcp"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from random import Random
 
-from multicast_harness._internal.net.protocols.firewall import names
+from _mcast.net.protocols.firewall import names
 
 TOOLS = ("nft", "iptables", "nft", "ip6tables")
 _SLOT = re.compile(r"<(\w+)>")

@@ -11,9 +11,10 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.read import read
 
 FOLDER = Path(__file__).parent / "configurations"
 CASES = sorted(path.name for path in FOLDER.iterdir())

@@ -12,10 +12,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.fix import command as fix
-from multicast_harness._internal.cli.configs.importing import command as take
-from multicast_harness._internal.cli.live.read import command as diagnose
-from multicast_harness._internal.engine.runner import sensitivity
+
+from _mcast.engine.runner import sensitivity
+from _mcast_site.cli.configs.fix import command as fix
+from _mcast_site.cli.configs.importing import command as take
+from _mcast_site.cli.live.read import command as diagnose
 
 ROOT = Path(__file__).parents[2]
 CUSTOMERS = ROOT / "scenarios" / "customers"

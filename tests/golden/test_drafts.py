@@ -11,8 +11,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.importing import command
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.plan.build import build_all
+from _mcast_site.cli.configs.importing import command
 
 FOLDER = Path(__file__).parent / "drafts"
 CASES = sorted(path.name for path in FOLDER.iterdir())

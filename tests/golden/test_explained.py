@@ -9,11 +9,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain, lines
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
+
+from _mcast.analysis.explanation import explain, lines
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.plan.workloads.probe_replies import all_reply_streams
 
 ROOT = Path(__file__).parents[2]
 FILE = Path(__file__).parent / "explained.txt"

@@ -17,13 +17,13 @@ from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.cli.shared import heartbeat, progress
-from multicast_harness._internal.engine import host_checks, readiness
-from multicast_harness._internal.engine.host_checks import Finding
-from multicast_harness._internal.engine.images import installation
-from multicast_harness._internal.engine.kernels import building, cache
 
+from _mcast import cli
+from _mcast.cli.shared import heartbeat, progress
+from _mcast.engine import host_checks, readiness
+from _mcast.engine.host_checks import Finding
+from _mcast.engine.images import installation
+from _mcast.engine.kernels import building, cache
 from support.processes.transcripts import commands, save_files
 
 GOLDEN = Path(__file__).with_name("first_uses")

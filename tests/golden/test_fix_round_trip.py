@@ -5,14 +5,15 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.search.fix.search import apply_changes, find_fixes
 from multicast_harness import check_change
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.search import apply_changes, find_fixes
 
 CUSTOMERS = Path(__file__).parents[2] / "scenarios" / "customers"
 FIREWALL = "firewall-drops-igmp"

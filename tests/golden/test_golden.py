@@ -11,9 +11,10 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.serialize.text import as_json
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.serialize.text import as_json
 
 FOLDER = Path(__file__).parent
 ROOT = FOLDER.parent.parent

@@ -11,9 +11,9 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from textwrap import fill
 
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.model import Value
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.model import Value
 
 FILE = Path(__file__).parent / "platforms.txt"
 

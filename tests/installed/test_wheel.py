@@ -7,9 +7,9 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import ExitCode, HostError
 
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import ExitCode, HostError
 from support.processes.transcripts import save_files
 from tests.installed.conftest import ROOT, Installed
 

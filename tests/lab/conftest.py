@@ -1,9 +1,10 @@
 """Lab tests need a host that can hold labs: where it cannot, they are skipped with the cure."""
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine.kernels import cache
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import HostError
 
 
 @pytest.fixture(autouse=True, scope="session")

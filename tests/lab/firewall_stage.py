@@ -16,14 +16,13 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from ipaddress import IPv4Address, IPv6Address, ip_interface
 
-from multicast_harness._internal.engine.netns.hosts import host_state
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, UDP, Direction, Packet
-from multicast_harness._internal.net.wire import ethernet, ipv4
-from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header
-from multicast_harness._internal.plan.types.model import FirewallCommand, PeerKind, PlanHost
-
+from _mcast.engine.netns.hosts import host_state
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, UDP, Direction, Packet
+from _mcast.net.wire import ethernet, ipv4
+from _mcast.net.wire.checksum import checksum, pseudo_header
+from _mcast.plan.types.model import FirewallCommand, PeerKind, PlanHost
 from tests.lab.specs import FLOODING, host_of_both
 
 LIMIT_S = 10.0

@@ -28,9 +28,8 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
 from tests.lab import another_user
 
 _NUMBER = os.getpid()
@@ -55,9 +54,9 @@ expect: [{{deliver: totem, until: 10s, result: all}}]
 SERVER = """\
 import json, os, signal, socket, sys
 os.chdir(sys.argv[1])
-from multicast_harness._internal.cli.lab import capture, exec, ps, set, traffic, up
-from multicast_harness._internal.cli import main
-from multicast_harness._internal.engine.runner import backends
+from _mcast.cli.lab import capture, exec, ps, set, traffic, up
+from _mcast.cli import main
+from _mcast.engine.runner import backends
 backends.preload("netns")
 asked = socket.socket(fileno=os.dup(0))
 os.dup2(os.open(os.devnull, os.O_RDONLY), 0)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import textwrap
 from pathlib import Path
 
-from multicast_harness._internal.analysis.comparison.model import Agreement
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
+from _mcast.analysis.comparison.model import Agreement
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 
 
 def run_both(

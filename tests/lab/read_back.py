@@ -6,14 +6,15 @@ import errno
 from collections.abc import Iterable
 from ipaddress import ip_address
 
-from multicast_harness._internal.engine.netns.linux.netlink import NLM_F_DUMP, NetlinkSocket, RefusedError
-from multicast_harness._internal.engine.netns.linux.nft import NFPROTO_BRIDGE, attributes, message
-from multicast_harness._internal.engine.netns.switches.data_plane import TABLE, DataPlane
-from multicast_harness._internal.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.wire.membership import Address
 from pyroute2.netlink.nfnetlink.nftsocket import NFT_MSG_GETSETELEM, nft_set_elem_list_msg
+
+from _mcast.engine.netns.linux.netlink import NLM_F_DUMP, NetlinkSocket, RefusedError
+from _mcast.engine.netns.linux.nft import NFPROTO_BRIDGE, attributes, message
+from _mcast.engine.netns.switches.data_plane import TABLE, DataPlane
+from _mcast.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.wire.membership import Address
 
 
 class ReadablePlane(DataPlane):

@@ -10,13 +10,12 @@ from datetime import datetime
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.collect import state
-from multicast_harness._internal.collect.agent import answer_all
-from multicast_harness._internal.collect.archive import Collection, write_archive
-from multicast_harness._internal.collect.items import Item
-from multicast_harness._internal.collect.kernel_state import collect_kernel_state
-from multicast_harness._internal.collect.node import inspect_node
-
+from _mcast_site.collect import state
+from _mcast_site.collect.agent import answer_all
+from _mcast_site.collect.archive import Collection, write_archive
+from _mcast_site.collect.items import Item
+from _mcast_site.collect.kernel_state import collect_kernel_state
+from _mcast_site.collect.node import inspect_node
 from tests.lab.restored_hosts import Namespace, shell
 
 NODES = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2, 3))

@@ -12,16 +12,16 @@ import time
 from ipaddress import ip_address
 from pathlib import Path
 
-from multicast_harness._internal.collect import state
-from multicast_harness._internal.collect.agent import answer_all
-from multicast_harness._internal.collect.archive import Collection, write_archive
-from multicast_harness._internal.collect.kernel_state import collect_kernel_state
-from multicast_harness._internal.collect.node import inspect_node
-from multicast_harness._internal.engine.netns.hosts.commands import run_commands
-from multicast_harness._internal.engine.netns.linux.tools import PATH
-from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.net.sockets.system_calls import setns, unshare
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
+from _mcast.engine.netns.hosts.commands import run_commands
+from _mcast.engine.netns.linux.tools import PATH
+from _mcast.net.sockets.system_calls import setns, unshare
+from _mcast_site.collect import state
+from _mcast_site.collect.agent import answer_all
+from _mcast_site.collect.archive import Collection, write_archive
+from _mcast_site.collect.kernel_state import collect_kernel_state
+from _mcast_site.collect.node import inspect_node
+from _mcast_site.ingest.bundles import open_inputs
+from _mcast_site.replica.kernel_state.hosts import Snapshots
 
 CLONE_NEWNET = 0x40000000
 SOS_COMMANDS = (

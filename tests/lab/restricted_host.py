@@ -10,7 +10,7 @@ import os
 import sys
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWUSER, mount, unshare
+from _mcast.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWUSER, mount, unshare
 
 NOBODY = 65534
 

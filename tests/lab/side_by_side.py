@@ -18,22 +18,22 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Record, TableUpdate
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4
-from multicast_harness._internal.net.wire.membership import Message, Query
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import End, Plan
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.analysis.observations.model import Record, TableUpdate
+from _mcast.engine.netns.network.devices import Devices
+from _mcast.engine.netns.recording.clock import Clock
+from _mcast.engine.netns.switches.open_vswitch import OpenVSwitch
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire import ethernet, igmp, ipv4
+from _mcast.net.wire.membership import Message, Query
+from _mcast.plan.build import build
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import End, Plan
+from _mcast.scenario.loader import load
+from _mcast.scenario.profiles import DataPlane
 
 GROUPS = tuple(IPv4Address(f"239.192.0.{number}") for number in (1, 2, 3))
 STRANGER = IPv4Address("239.192.0.9")

@@ -2,8 +2,8 @@
 
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.engine.netns.links.wiring import HostSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6
+from _mcast.engine.netns.links.wiring import HostSpec, SwitchSpec
+from _mcast.engine.netns.linux.host_ipv6 import HostIPv6
 
 FLOODING = SwitchSpec(name="sw1", mac="02:00:00:01:00:01", options={"mcast_snooping": 0})
 

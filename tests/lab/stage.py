@@ -14,10 +14,9 @@ from contextlib import ExitStack, contextmanager
 from ipaddress import IPv4Address, ip_address
 from itertools import count
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.net.wire.membership import Address
-
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.net.wire.membership import Address
 from tests.lab.specs import FLOODING, host
 
 LIMIT_S = 10.0

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 
-from multicast_harness._internal.engine.model.probe_driver import ProgramClock, ProgramDriver
-from multicast_harness._internal.engine.model.simulation import Simulation
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.engine.model.probe_driver import ProgramClock, ProgramDriver
+from _mcast.engine.model.simulation import Simulation
+from _mcast.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     JoinRequest,
@@ -16,7 +16,6 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-
 from support.scenarios.predicted import plan_of
 
 PORT = 4321

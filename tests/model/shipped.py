@@ -8,9 +8,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.plan.types.model import Plan
 
+from _mcast.analysis.observations.model import Record
+from _mcast.plan.types.model import Plan
 from support.scenarios.bundled import PLANS
 from support.scenarios.predicted import records_of
 

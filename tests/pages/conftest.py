@@ -8,14 +8,15 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.diagram.model import Diagram
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.timeline.model import RunTimeline
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
+
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.diagram.model import Diagram
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.reporting.timeline.model import RunTimeline
 
 NOBODY_ASKS = """\
 scenario: Nobody asks

@@ -4,8 +4,8 @@ import ast
 import json
 import re
 
+from _mcast.reporting.html.vocabulary import WORD_LIST, words_in
 from multicast_harness import shipped
-from multicast_harness._internal.reporting.html.vocabulary import WORD_LIST, words_in
 
 ROOT = WORD_LIST.parents[2]
 NOT_IN_REPORTS = {"cli", "collect", "diagnosis", "facts", "probes", "ingest", "engine/kernels", "secrets"}

@@ -6,8 +6,16 @@ import re
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.case.presentation.content import (
+from selenium.webdriver import ActionChains, Keys
+from selenium.webdriver.common.by import By
+
+from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build_all
+from _mcast.reporting.html.local_paths import make_path_shortener
+from _mcast.reporting.summary import Summary
+from _mcast.reporting.timeline.spans import MembershipSpan
+from _mcast_site.case.presentation.content import (
     CaseCause,
     CaseEvent,
     CaseEvidence,
@@ -20,15 +28,7 @@ from multicast_harness._internal.case.presentation.content import (
     Reproduction,
     ReproductionStatus,
 )
-from multicast_harness._internal.case.presentation.page import case_page
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.html.local_paths import make_path_shortener
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
-from selenium.webdriver import ActionChains, Keys
-from selenium.webdriver.common.by import By
-
+from _mcast_site.case.presentation.page import case_page
 from tests.pages.conftest import NOBODY_ASKS
 from tests.pages.contrast import CONTRAST
 from tests.pages.page_elements import Elements, written_by_others

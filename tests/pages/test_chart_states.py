@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.html.timeline import timeline_of
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
+
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.html.timeline import timeline_of
+from _mcast.reporting.timeline.builder import build_timeline
 
 MESH = """\
 scenario: Probes by unicast and multicast

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.reporting.html.grid import Finding, Result, render_grid
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
+
+from _mcast.reporting.html.grid import Finding, Result, render_grid
 
 MARKUP = "</script><script>window.ran = 1</script><img src=x onerror='window.ran = 1'>"
 LIMIT_S = 60

@@ -11,10 +11,11 @@ import zlib
 from pathlib import Path
 
 import pytest
+
+from _mcast import cli
+from _mcast.errors import ExitCode
+from _mcast.scenario.source import parse, to_data
 from multicast_harness import shipped
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.scenario.source import parse, to_data
 
 # <name> is a marker that is valid as a name, and <<text>> is one with spaces.
 SCENARIO = """\

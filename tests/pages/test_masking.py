@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.html.grid import Result
-from multicast_harness._internal.reporting.html.masking import Mask
+
+from _mcast.plan.build import build_all
+from _mcast.reporting.html.grid import Result
+from _mcast.reporting.html.masking import Mask
 
 
 @pytest.mark.parametrize(

@@ -8,16 +8,16 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import NodeBooted, NodeReset, PortState
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.picture import lay_out_run
-from multicast_harness._internal.reporting.html.report import render_run_page
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.scenario.loader import load
 from selenium.webdriver.common.by import By
 
+from _mcast.analysis.observations.model import NodeBooted, NodeReset, PortState
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build
+from _mcast.reporting.html.masking import Mask
+from _mcast.reporting.html.picture import lay_out_run
+from _mcast.reporting.html.report import render_run_page
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.scenario.loader import load
 from tests.pages.page_elements import Elements, written_by_others
 
 pytestmark = pytest.mark.xdist_group("browser")

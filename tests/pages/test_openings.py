@@ -8,19 +8,20 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.html.assumptions import for_customer
-from multicast_harness._internal.reporting.html.chart import Axis, membership_section
-from multicast_harness._internal.reporting.html.customer import Advice, Device, customer_page
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.picture import lay_out_for_customer, lay_out_run
-from multicast_harness._internal.reporting.html.report import render_run_page
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.timeline.sentences import join_sentences, without_internal_notes
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.html.assumptions import for_customer
+from _mcast.reporting.html.chart import Axis, membership_section
+from _mcast.reporting.html.customer import Advice, Device, customer_page
+from _mcast.reporting.html.masking import Mask
+from _mcast.reporting.html.picture import lay_out_for_customer, lay_out_run
+from _mcast.reporting.html.report import render_run_page
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.reporting.timeline.sentences import join_sentences, without_internal_notes
+from _mcast.reporting.timeline.spans import MembershipSpan
+from _mcast.scenario.loader import load
 
 pytestmark = pytest.mark.xdist_group("browser")
 

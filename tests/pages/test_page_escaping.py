@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 
-from multicast_harness._internal.reporting.html.templating import render_template
+from _mcast.reporting.html.templating import render_template
 
 MARKUP = "</script></title><script>alert(1)</script><img src=x onerror=alert(1)>&\"'"
 

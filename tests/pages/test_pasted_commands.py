@@ -7,14 +7,15 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+
+from _mcast.reporting.text.colour import Painter
+from _mcast_site.case.presentation.page import case_page
+from _mcast_site.case.presentation.text import case_lines
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.cli.configs import change_formats
+from _mcast_site.rollouts.rehearsal.page import format_page
+from _mcast_site.rollouts.rehearsal.step_folder import step_folder_files
 from multicast_harness import diagnose_case, rehearse
-from multicast_harness._internal.case.presentation.page import case_page
-from multicast_harness._internal.case.presentation.text import case_lines
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.cli.configs import change_formats
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.rollouts.rehearsal.page import format_page
-from multicast_harness._internal.rollouts.rehearsal.step_folder import step_folder_files
 
 pytestmark = pytest.mark.slow
 

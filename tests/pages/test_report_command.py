@@ -7,10 +7,11 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast import cli
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ExitCode
 
 SCENARIO = """scenario: Berlin's cluster <b>falls</b> apart
 source: a test

@@ -6,8 +6,7 @@ import dataclasses
 import json
 import re
 
-from multicast_harness._internal.reporting.html.report import render_run_page
-
+from _mcast.reporting.html.report import render_run_page
 from tests.pages.conftest import Shown
 from tests.pages.page_elements import Elements, written_by_others
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.reporting.html.report import render_run_page
 from selenium.webdriver import ActionChains, Chrome, Keys
 from selenium.webdriver.common.by import By
 
+from _mcast.reporting.html.report import render_run_page
 from tests.pages.conftest import Opened, Shown
 from tests.pages.contrast import CONTRAST
 

@@ -6,14 +6,14 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.rollouts.rehearsal.page import format_page
-from multicast_harness._internal.rollouts.rehearsal.runbook import RunbookStep
 from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.rollouts.rehearsal.page import format_page
+from _mcast_site.rollouts.rehearsal.runbook import RunbookStep
+from multicast_harness import rehearse
 from tests.pages.contrast import CONTRAST
 
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("browser")]

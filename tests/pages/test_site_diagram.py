@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.case.presentation.interface_names import with_site_names
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.diagram.svg import svg
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.picture import lay_out_run
-from multicast_harness._internal.reporting.html.playback_data import drawn_conditions
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.diagram.svg import svg
+from _mcast.reporting.html.masking import Mask
+from _mcast.reporting.html.picture import lay_out_run
+from _mcast.reporting.html.playback_data import drawn_conditions
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.scenario.loader import load
+from _mcast_site.case.presentation.interface_names import with_site_names
+from _mcast_site.ingest.load import load_site
 
 MLAG = """\
 scenario: A bridge and a node have bonds to an MLAG pair

@@ -3,8 +3,8 @@
 import ast
 
 import pytest
-from multicast_harness._internal.reporting.html.vocabulary import WORD_LIST
 
+from _mcast.reporting.html.vocabulary import WORD_LIST
 from tests.pages.generate_vocabulary import current_words, message_literals
 
 

@@ -13,19 +13,18 @@ from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
 
-from multicast_harness._internal.analysis.comparison.compare import compare
-from multicast_harness._internal.analysis.comparison.model import Agreement
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.profiles import DataPlane
-
+from _mcast.analysis.comparison.compare import compare
+from _mcast.analysis.comparison.model import Agreement
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HarnessError, HostError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
+from _mcast.scenario.profiles import DataPlane
 from support.scenarios.random_networks.generator import scenario
 from .envelope import SEEDS, SEEDS_IN_DOUBT, Parting, as_held, partings, predicted
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.runner.pool import Pool
+from _mcast.errors import HostError
 from .campaign import Campaign
 
 collect_ignore_glob = ["regressions/*"]

@@ -19,26 +19,17 @@ from itertools import pairwise
 from random import Random
 from typing import TypeVar
 
-from multicast_harness._internal.analysis.comparison.tables import groups_of_bridges
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    HostDisturbance,
-    Mode,
-    Phase,
-    Record,
-    TableUpdate,
-)
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.model import ModelBackend
-from multicast_harness._internal.engine.netns.network.limits import (
-    MLD_RESPONSE_FLOOR_S,
-    WIRE_RESPONSE_FLOOR_S,
-)
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import HostQuerier, Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.analysis.comparison.tables import groups_of_bridges
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import HostDisturbance, Mode, Phase, Record, TableUpdate
+from _mcast.engine.common.base import Options
+from _mcast.engine.model import ModelBackend
+from _mcast.engine.netns.network.limits import MLD_RESPONSE_FLOOR_S, WIRE_RESPONSE_FLOOR_S
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import HostQuerier, Plan
+from _mcast.scenario.profiles import DataPlane
 
 TOLERANCE_REAL_S = 0.05
 """How far apart in this machine's time the same things may happen in a lab and in the model."""

@@ -14,8 +14,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.pool import Pool
-
+from _mcast.engine.runner.pool import Pool
 from support.seeds import parse_seeds
 from .campaign import Campaign, Result, Status, written
 

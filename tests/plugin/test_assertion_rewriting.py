@@ -2,8 +2,8 @@
 
 import sys
 
-from multicast_harness._internal import pytest_plugin
-from multicast_harness._internal.plan import build
+from _mcast import pytest_plugin
+from _mcast.plan import build
 
 
 def is_rewritten(module):

@@ -1,9 +1,9 @@
 """The option, the ini setting and the scenario key that select a backend under pytest."""
 
 import pytest
-from multicast_harness._internal.engine import lab_choice
-from multicast_harness._internal.engine.runner import backends
 
+from _mcast.engine import lab_choice
+from _mcast.engine.runner import backends
 from support.fakes import fake_lab
 from tests.plugin.conftest import SCENARIO
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-# Runs in this process forget what they import; yaml's C part must not be imported twice.
-import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
+
+# Runs in this process forget what they import; yaml's C part must not be imported twice.
+import _mcast.pytest_plugin.items  # noqa: F401
 
 pytest_plugins = "pytester"
 

@@ -11,9 +11,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 from support.processes.transcripts import save_files
 
 GOLDEN = Path(__file__).parents[1] / "golden/failed_python_test.txt"

@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from multicast_harness import predict
-from multicast_harness._internal.analysis.verdicts import expected_faults
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.analysis.verdicts import expected_faults
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from multicast_harness import predict
 from support.scenarios.missing_querier import FAULT, fix, write_scenario
 
 pytest_plugins = ("pytester",)

@@ -3,9 +3,10 @@
 import sys
 
 import pytest
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.testing.fixture import open_lab
+
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import HostError
+from _mcast.testing.fixture import open_lab
 
 GROUP = "239.192.3.20"
 NETWORK = """\

@@ -10,10 +10,10 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.control import addresses, client
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HarnessError, HostError
 
+from _mcast.engine.control import addresses, client
+from _mcast.engine.runner import backends
+from _mcast.errors import HarnessError, HostError
 from tests.lab import another_user
 
 pytestmark = pytest.mark.lab

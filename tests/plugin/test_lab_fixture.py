@@ -4,9 +4,10 @@ import re
 import shlex
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine.kernels import cache
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import HostError
 
 pytest_plugins = ["pytester"]
 

@@ -7,11 +7,12 @@ import re
 import zlib
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.reporting.results import load_test_result
-from multicast_harness._internal.testing.fixture import open_lab
+
+from _mcast.cli import execute
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import ExitCode, HostError
+from _mcast.reporting.results import load_test_result
+from _mcast.testing.fixture import open_lab
 
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.lab

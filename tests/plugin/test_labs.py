@@ -13,9 +13,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.net.sockets.system_calls import pidfd_open
+
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import ExitCode, HostError
+from _mcast.net.sockets.system_calls import pidfd_open
 
 pytestmark = pytest.mark.lab
 

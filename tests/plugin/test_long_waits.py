@@ -1,8 +1,9 @@
 """A lab that has fallen back to real time prints the note about virtual time before its first long wait."""
 
 import pytest
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError
 
 pytest_plugins = ("pytester",)
 

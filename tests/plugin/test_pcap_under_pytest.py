@@ -4,10 +4,11 @@ import os
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.wire import pcap
+
+from _mcast.engine.kernels import cache
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import HostError
+from _mcast.net.wire import pcap
 
 pytest_plugins = ["pytester"]
 

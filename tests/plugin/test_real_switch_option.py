@@ -1,9 +1,9 @@
 """Scenarios that require a real switch, with and without ``--harness-real-switch``."""
 
 import pytest
-from multicast_harness._internal.engine.netns.external import preflight
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
+from _mcast.engine.netns.external import preflight
+from _mcast.engine.netns.linux.userns import has_capabilities
 from support.fakes.staging_switch import bench
 
 pytest_plugins = ["pytester"]

@@ -3,9 +3,9 @@
 import html
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.cli import execute
 
+from _mcast.cli import execute
+from multicast_harness import run_scenario
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
 
 pytest_plugins = ("pytester",)

@@ -12,11 +12,12 @@ import xml.etree.ElementTree as ET
 from collections.abc import Callable
 from pathlib import Path
 
-# Runs in this process forget what they import; yaml's C part must not be imported twice.
-import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
-from multicast_harness._internal.engine.runner.pace import Pace
-from multicast_harness._internal.engine.runner.workers import Worker
+
+# Runs in this process forget what they import; yaml's C part must not be imported twice.
+import _mcast.pytest_plugin.items  # noqa: F401
+from _mcast.engine.runner.pace import Pace
+from _mcast.engine.runner.workers import Worker
 
 pytest_plugins = "pytester"
 
@@ -319,7 +320,7 @@ def test_xfail_for_failed_delivery_does_not_hide_a_broken_lab(
         + """
 import pytest
 def pytest_collection_modifyitems(items):
-    from multicast_harness._internal.pytest_plugin.items import DeliveryFailedError
+    from _mcast.pytest_plugin.items import DeliveryFailedError
     for item in items:
         item.add_marker(pytest.mark.xfail(raises=DeliveryFailedError))
 """
@@ -431,7 +432,7 @@ def test_html_reports_show_the_run(pytester: pytest.Pytester, scenario: Scenario
 
 TIMEOUT_PLUGIN = """
 import pytest
-from multicast_harness._internal.engine.runner.pool import Pool
+from _mcast.engine.runner.pool import Pool
 
 poll = Pool.poll
 

@@ -5,14 +5,15 @@ import sys
 from importlib import import_module
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import ExitCode, HostError
+
+from _mcast.cli import execute
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import ExitCode, HostError
 
 pytest_plugins = ["pytester"]
 
 # pytester unloads the modules that a session imports, after which pydantic cannot resolve their annotations.
-import_module("multicast_harness._internal.pytest_plugin.search_fixture")
+import_module("_mcast.pytest_plugin.search_fixture")
 
 NETWORK = """\
 scenario: Two nodes
@@ -101,7 +102,7 @@ def test_saved_schedule_becomes_a_test_that_needs_no_hypothesis(pytester, monkey
     for text in ('class="status failed"', "(netns, seed 1)", "n2 crashes", "Timeline"):
         assert text in page
 
-    monkeypatch.setitem(sys.modules, "multicast_harness._internal.search.faults.generation", None)
+    monkeypatch.setitem(sys.modules, "_mcast.search.faults.generation", None)
     command = next(
         line.partition("replay: pytest ")[2] for line in result.outlines if "replay: pytest" in line
     )

@@ -1,9 +1,10 @@
 """Every interface that overrides the seed of a scenario accepts 0 as a seed."""
 
-import multicast_harness._internal.pytest_plugin.items  # noqa: F401  pytester would import yaml again
 import pytest
+
+import _mcast.pytest_plugin.items  # noqa: F401  pytester would import yaml again
+from _mcast import cli
 from multicast_harness import predict
-from multicast_harness._internal import cli
 
 pytest_plugins = "pytester"
 
@@ -19,7 +20,7 @@ expect: [{deliver: ring, until: 3s, result: all}]
 """
 LAB_TEST = """
 import pytest
-from multicast_harness._internal.pytest_plugin.lab_fixture import lab_arguments
+from _mcast.pytest_plugin.lab_fixture import lab_arguments
 
 @pytest.mark.mcast_lab("two.scenario.yaml")
 def test_seed(request):

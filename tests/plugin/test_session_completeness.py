@@ -6,11 +6,11 @@ import subprocess
 import sysconfig
 
 import pytest
-from multicast_harness._internal.analysis.observations.record import Recorder
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
-from multicast_harness._internal.errors import ExitCode, write_error
 
+from _mcast.analysis.observations.record import Recorder
+from _mcast.cli import execute
+from _mcast.engine.netns.linux.error_hints import SystemCallError
+from _mcast.errors import ExitCode, write_error
 from support import REPOSITORY
 
 pytest_plugins = ("pytester",)

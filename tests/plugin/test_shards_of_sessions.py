@@ -6,11 +6,12 @@ import json
 import sys
 import xml.etree.ElementTree as ET
 
-# Runs in this process forget what they import; yaml's C part must not be imported twice.
-import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import ExitCode
+
+# Runs in this process forget what they import; yaml's C part must not be imported twice.
+import _mcast.pytest_plugin.items  # noqa: F401
+from _mcast import cli
+from _mcast.errors import ExitCode
 
 pytest_plugins = "pytester"
 

@@ -5,9 +5,10 @@ import shlex
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.reporting.results import load_test_result
+
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import HostError
+from _mcast.reporting.results import load_test_result
 
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.lab

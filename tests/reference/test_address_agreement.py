@@ -1,9 +1,9 @@
 """The needs of the addresses against a kernel. benchmarks/agreement/address_needs.py runs many more edits."""
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 from benchmarks.agreement.address_needs import compare
 
 

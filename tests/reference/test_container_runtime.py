@@ -10,10 +10,10 @@ import uuid
 from pathlib import PurePath
 
 import pytest
-from multicast_harness import open_lab
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError
+from multicast_harness import open_lab
 from support.fakes.images import Entry, tar_of, write_archive
 from support.fakes.runnable_images import image_cache_in, program_layer
 

@@ -4,10 +4,10 @@ benchmarks/agreement/host_tools.py runs many more, and also ifupdown2 3.9, which
 """
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.ingest.configs.read import read
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
+from _mcast_site.ingest.configs.read import read
 from benchmarks.agreement.host_tool_cases import comparison, formats
 from benchmarks.agreement.host_tool_cases.generator import generate
 from benchmarks.agreement.runbook_lab import machine

@@ -7,12 +7,12 @@ from dataclasses import replace
 from itertools import combinations, product
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.keyfile_values import mark_trailing_blanks
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.host_settings.defaults import resolve_bridge
 
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.linux.keyfile_values import mark_trailing_blanks
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.host_settings.defaults import resolve_bridge
 from benchmarks.agreement.runbook_lab import machine
 
 pytestmark = pytest.mark.slow

@@ -3,10 +3,10 @@
 from itertools import combinations_with_replacement, product
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.site.link_rules import VlanMembership, is_lacp_mismatch, is_native_mismatch
 
+from _mcast.config.link_rules import VlanMembership, is_lacp_mismatch, is_native_mismatch
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 from support.reference import machine
 
 VLANS = (10, 20)

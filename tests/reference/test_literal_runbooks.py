@@ -5,10 +5,10 @@ a lab is expensive. The model supplies the steps, and they have the same command
 """
 
 import pytest
-from multicast_harness._internal.api.rehearsing import rehearse
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
+from _mcast_site.api.rehearsing import rehearse
 from benchmarks.agreement import runbooks
 from benchmarks.agreement.runbook_lab import machine
 from support.changes.rollouts import layouts

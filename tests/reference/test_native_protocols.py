@@ -1,9 +1,9 @@
 """Routers against FRR, and planned trees against Linux bridges. The benchmarks run many more cases."""
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 from benchmarks.agreement import failover_times, last_hop_routers
 
 pytestmark = pytest.mark.slow

@@ -4,9 +4,9 @@ benchmarks/agreement/real_hosts.py runs many more.
 """
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 from support.reference import cases, comparison, machine, networks
 
 HOST_PAIRS = {f"hosts pve{a} pve{b}" for a in (1, 2, 3) for b in (1, 2, 3) if a != b}

@@ -9,27 +9,23 @@ from itertools import islice
 from pathlib import Path
 from random import Random
 
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import FirewallScope, parse_firewall_file
-from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import (
-    compile_firewall,
-    uncompiled_settings,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import parse_sdn_file
-from multicast_harness._internal.ingest.configs.read import PLATFORMS, detect_platform, read
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
-from multicast_harness._internal.ingest.draft.outputs import outputs, stated_cabling
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
-from multicast_harness._internal.ingest.tickets.editor import Editor
-from multicast_harness._internal.ingest.tickets.junos import JunosEditor
-from multicast_harness._internal.ingest.tickets.reading import read_ticket
-from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
-from multicast_harness._internal.net.protocols.firewall.pasted import parse_rules
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-
+from _mcast.errors import HarnessError
+from _mcast.net.protocols.firewall.pasted import parse_rules
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.linux.proxmox.files import FirewallScope, parse_firewall_file
+from _mcast_site.ingest.configs.linux.proxmox.firewall import compile_firewall, uncompiled_settings
+from _mcast_site.ingest.configs.linux.proxmox.sdn import parse_sdn_file
+from _mcast_site.ingest.configs.read import PLATFORMS, detect_platform, read
+from _mcast_site.ingest.draft.firewall.rule_texts import listing_of
+from _mcast_site.ingest.draft.outputs import outputs, stated_cabling
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.tickets.cisco import CiscoEditor
+from _mcast_site.ingest.tickets.editor import Editor
+from _mcast_site.ingest.tickets.junos import JunosEditor
+from _mcast_site.ingest.tickets.reading import read_ticket
+from _mcast_site.ingest.tickets.routeros import RouterOsEditor
 from support.changes.labelled_edits import sites
 from tests.tokens.mutations import Sample
 

@@ -13,8 +13,7 @@ from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.ingest.configs import switches
-
+from _mcast_site.ingest.configs import switches
 from tests.tokens.formats import Parsed, Parser
 from tests.tokens.mutations import Mutation, Sample, distinct_statements
 

@@ -9,8 +9,8 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from multicast_harness._internal.ingest.configs.switches import interfaces
 
+from _mcast_site.ingest.configs.switches import interfaces
 from tests.tokens.check import lost_tokens
 from tests.tokens.formats import PARSERS, SWITCHES, Parsed, parse_firewall, samples
 from tests.tokens.keywords import keyword_mutations

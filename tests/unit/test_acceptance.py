@@ -9,9 +9,10 @@ from itertools import permutations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import assumptions
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.verdict.acceptance import Acceptance
+
+from _mcast import assumptions
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.verdict.acceptance import Acceptance
 
 SINGLE = {AssumptionCode.HOST_LOAD, AssumptionCode.INSTANT_COMPUTING, AssumptionCode.LOSS_DETECTION}
 RUN_PACKAGES = ("plan", "analysis/verdicts", "engine/runner", "engine/batch")

@@ -3,9 +3,10 @@
 from ipaddress import IPv4Address
 from pathlib import Path
 
-import multicast_harness as mcast
 import networkx
 import pytest
+
+import multicast_harness as mcast
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 DATA = {

@@ -7,12 +7,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import assumptions
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.html.assumptions import anonymized, for_customer
+
+from _mcast import assumptions
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.reporting.html.assumptions import anonymized, for_customer
 
 SOURCE = Path(assumptions.__file__).parent
 REFERENCE = Path(__file__).parents[2] / "docs/reference/assumptions.md"

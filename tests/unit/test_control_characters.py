@@ -6,9 +6,10 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.terminal import escape_controls, escape_name, raw_output, replace_unprintable
+
+from _mcast.reporting.text.colour import Painter
+from _mcast.scenario.source import parse, to_data
+from _mcast.terminal import escape_controls, escape_name, raw_output, replace_unprintable
 
 SEQUENCES = [
     "\x1b]0;another title\x07",

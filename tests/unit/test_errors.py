@@ -7,9 +7,10 @@ import pickle
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.linux.netlink import NotificationsLostError, RefusedError
-from multicast_harness._internal.engine.runner.backends import UnknownBackendError
-from multicast_harness._internal.errors import (
+
+from _mcast.engine.netns.linux.netlink import NotificationsLostError, RefusedError
+from _mcast.engine.runner.backends import UnknownBackendError
+from _mcast.errors import (
     ExitCode,
     HarnessError,
     HostError,

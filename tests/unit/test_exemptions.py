@@ -1,9 +1,10 @@
 """An exemption or an acceptance applies to an assumption only while its condition holds."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode as Code
-from multicast_harness._internal.verdict import Claim, Context, decide
-from multicast_harness._internal.verdict.acceptance import Acceptance, unaccepted, used_entries
+
+from _mcast.assumptions import AssumptionCode as Code
+from _mcast.verdict import Claim, Context, decide
+from _mcast.verdict.acceptance import Acceptance, unaccepted, used_entries
 
 AUDIT, DIAGNOSIS, CHANGE = Context(Claim.AUDIT), Context(Claim.DIAGNOSIS), Context(Claim.CHANGE)
 UNICAST_AUDIT = Context(Claim.AUDIT, uses_multicast=False)

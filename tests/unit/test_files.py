@@ -12,13 +12,14 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.files import replacing, write_atomically
+
+from _mcast.files import replacing, write_atomically
 
 NOBODY = 65534
 WRITE = """
 import os, sys
 from pathlib import Path
-from multicast_harness._internal.files import write_atomically
+from _mcast.files import write_atomically
 if "unprivileged" in sys.argv and os.geteuid() == 0:
     os.setuid(65534)
 try:

@@ -4,8 +4,9 @@ import errno
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.output import MANIFEST, FolderFile, OverwriteError, write_output_folder
+
+from _mcast.errors import HostError
+from _mcast.output import MANIFEST, FolderFile, OverwriteError, write_output_folder
 
 
 def write(folder, inputs=(), **files):

@@ -47,8 +47,8 @@ def test_every_test_module_belongs_to_a_package_or_is_general(top_level_names):
         "changes/needs",
         "changes/needs/",
         "changes.needs.tracer",
-        "multicast_harness._internal.changes.needs",
-        "./harness/multicast_harness/_internal/changes/needs/__init__.py",
+        "_mcast_site.changes.needs",
+        "./harness/_mcast_site/changes/needs/__init__.py",
         pytest.param(str(SOURCE / "_internal/changes/needs/tracer.py"), id="absolute path"),
     ],
 )

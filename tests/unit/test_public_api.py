@@ -3,8 +3,9 @@
 import runpy
 from pathlib import Path
 
-import multicast_harness
 import pytest
+
+import multicast_harness
 
 SCENARIO = """\
 scenario: Two nodes on a switch that floods

@@ -1,7 +1,8 @@
 """Secrets are removed from the command lines of user programs."""
 
 import pytest
-from multicast_harness._internal.secrets import redact_command
+
+from _mcast.secrets import redact_command
 
 
 @pytest.mark.parametrize(

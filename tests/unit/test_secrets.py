@@ -1,7 +1,8 @@
 """Secrets and free text are removed from quoted lines, and the lines that explain a result stay readable."""
 
 import pytest
-from multicast_harness._internal.secrets import redact, redact_lines
+
+from _mcast.secrets import redact, redact_lines
 
 MARKER = "zebra"
 

@@ -5,8 +5,9 @@ import re
 import shutil
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.secrets import has_hidden_payload, redact, redact_file, redact_rules
+
+from _mcast.cli import execute
+from _mcast.secrets import has_hidden_payload, redact, redact_file, redact_rules
 
 SECRET = re.compile(r"Planted-[a-z]+")
 """The planted secrets are plain words, so only their position identifies them."""

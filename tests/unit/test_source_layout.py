@@ -6,9 +6,10 @@ from importlib import import_module
 from pathlib import Path
 
 import grimp
-import multicast_harness
 import networkx as nx
 import pytest
+
+import multicast_harness
 
 PACKAGE = Path(multicast_harness.__file__).parent
 SOURCES = sorted((PACKAGE / "_internal").rglob("*.py"))

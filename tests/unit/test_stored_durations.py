@@ -1,8 +1,8 @@
 """The recording of test durations, and the stored lists that select the quick tests."""
 
 import pytest
-from multicast_harness._internal.cli import _COMMANDS
 
+from _mcast.cli import _COMMANDS
 from support import REPOSITORY
 from tests.durations import Measurement, function_of, module_of, read_recording, update
 from tests.selection import read_command_tests

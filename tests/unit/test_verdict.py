@@ -5,14 +5,15 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast.search.faults.result import SearchResult
+from _mcast.verdict import Claim, Context, can_hide_failure, decide
+from _mcast.verdict.exemptions import EXEMPTIONS
+from _mcast_site.changes.change_check.acceptance import parse_acceptance
+from _mcast_site.search.fix.result import FixResult
 from multicast_harness import check_change, predict, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.acceptance import parse_acceptance
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.search.faults.result import SearchResult
-from multicast_harness._internal.search.fix.result import FixResult
-from multicast_harness._internal.verdict import Claim, Context, can_hide_failure, decide
-from multicast_harness._internal.verdict.exemptions import EXEMPTIONS
 
 ROOT = Path(__file__).parents[2]
 SITE = ROOT / "support/layouts/homelab-single-nic"

@@ -4,9 +4,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-import multicast_harness
 import pytest
 
+import multicast_harness
 from support.processes.warm_python import serve
 
 pytestmark = pytest.mark.usefixtures("warm_python")

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from pathlib import Path
 
-from multicast_harness import predict, run_scenario, scenario_from_data
-
 from benchmarks.accuracy.calibration_cases.switches import RandomSwitch
+from multicast_harness import predict, run_scenario, scenario_from_data
 
 HOSTS = ("r1", "n1", "n2", "n3")
 """The hosts on the ports 1 to 4."""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from support import REPOSITORY
 
-PACKAGE = "multicast_harness._internal"
+PACKAGE = "_mcast"
 SOURCE = REPOSITORY / "harness/multicast_harness/_internal"
 _WITHOUT_DECISIONS = ("__init__", "causes", "conclusions", "phrases")
 
@@ -98,7 +98,7 @@ _BOOT_CHECK = Topic(
 )
 _COMMAND_TRACE = Topic(
     sources=("rollouts/boot_check/command_trace", "site/scripts/file_commands", "site/scripts/shell_syntax"),
-    tests=("tests/unit/rollouts/boot_check", "tests/unit/site/test_script_commands.py"),
+    tests=("tests/unit/rollouts/boot_check", "tests/unit/model/test_script_commands.py"),
 )
 _NEEDS = Topic(
     sources=("changes/needs",),

@@ -20,9 +20,8 @@ from pathlib import Path
 from threading import Event
 from typing import Any
 
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
-
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 from benchmarks.accuracy.replica_cases import expectations
 from benchmarks.accuracy.replica_cases.experiments import MCAST
 from benchmarks.accuracy.replica_cases.plans import build_site, plan

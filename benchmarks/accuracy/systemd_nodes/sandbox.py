@@ -12,8 +12,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from multicast_harness._internal.engine.images import cache
-
+from _mcast.engine.images import cache
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
 from support import REPOSITORY
 

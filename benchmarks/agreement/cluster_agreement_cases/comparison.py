@@ -17,12 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.observations.model import (
-    ClusterFormed,
-    ClusterQuorum,
-    Record,
-    ToolEnded,
-)
+from _mcast.analysis.observations.model import ClusterFormed, ClusterQuorum, Record, ToolEnded
 
 TOLERANCE, MIN_TOLERANCE_S = 0.2, 1.0
 _TRANSIENT_S = 1.0

@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness import check_change, rehearse
-
 from support.changes.layout_changes.model import Health
 
 CHECK, PREDICTION, LAB = "check-change", "rehearse --no-lab", "rehearse"

@@ -10,20 +10,19 @@ from functools import partial
 from itertools import groupby
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.batch.repetitions import with_repetitions
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import ActionKind, Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.verdict import decide
-
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.batch.repetitions import with_repetitions
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HostError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import ActionKind, Plan
+from _mcast.scenario.profiles import DataPlane
+from _mcast.verdict import decide
 from benchmarks.agreement.format_agreement_cases.comparison import (
     MODEL_FILE,
     REFERENCE_FILE,

@@ -13,9 +13,10 @@ from random import Random
 from typing import Any
 
 import yaml
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.engine.runner.backends import create
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 DURATION_S = 420
 _MAX_ATTEMPTS = 40

@@ -7,18 +7,17 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.batch.repetitions import with_repetitions
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HostError, ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.cluster_assumptions import LOST_INTERFACE
-from multicast_harness._internal.verdict import decide
-
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.batch.repetitions import with_repetitions
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HostError, ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.cluster_assumptions import LOST_INTERFACE
+from _mcast.verdict import decide
 from .generator import Case
 
 MODEL_FILE, REFERENCE_FILE = "model.scenario.yaml", "reference.scenario.yaml"

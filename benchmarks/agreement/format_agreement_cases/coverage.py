@@ -11,9 +11,10 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import get_args
 
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.model import Scenario
 from pydantic import BaseModel
+
+from _mcast.scenario.loader import load
+from _mcast.scenario.model import Scenario
 
 NOT_DRAWN = {
     "The key is only shown in reports or in configuration commands.": (

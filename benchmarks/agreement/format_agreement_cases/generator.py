@@ -13,10 +13,10 @@ from pathlib import Path
 from random import Random
 
 import yaml
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.engine.runner.backends import create
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 from . import features, networks, traffic
 from .draft import Draft, Section
 from .expectations import draw_expectations

@@ -6,17 +6,16 @@ from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.engine.batch.repetitions import with_repetitions
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Audience, Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant, load
-
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.engine.batch.repetitions import with_repetitions
+from _mcast.engine.runner.backends import create
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Audience, Plan
+from _mcast.scenario.loader import LoadedVariant, load
 from benchmarks.agreement.format_agreement_cases.comparison import assumption_codes
 from benchmarks.agreement.format_agreement_cases.generator import generate
 from .edits import EDITS, Edit, Patch, add_idle_node, apply

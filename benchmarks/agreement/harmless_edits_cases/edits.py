@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterable
 from random import Random
 from typing import Any
 
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
-from multicast_harness._internal.scenario.source import merge, parse, to_data
+from _mcast.plan.build import build
+from _mcast.plan.resolve.device_names import is_cable
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant, revise_variant
+from _mcast.scenario.source import merge, parse, to_data
 
 Patch = dict[str, Any]
 Edit = Callable[[LoadedVariant, Plan], Patch]

@@ -9,17 +9,16 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS, resolve_settings
-from multicast_harness._internal.site.host_settings.interfaces import resolve_interface
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
-from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
-from multicast_harness._internal.site.hosts import BRIDGE_PORT
-
+from _mcast.engine.kernels import cache
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.devices import Device
+from _mcast_site.model.host_settings.defaults import KERNEL_DEFAULTS, resolve_settings
+from _mcast_site.model.host_settings.interfaces import resolve_interface
+from _mcast_site.model.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
+from _mcast_site.model.host_settings.tool_doubts import tool_doubts
+from _mcast_site.model.hosts import BRIDGE_PORT
 from benchmarks.agreement.host_tool_cases import formats, lab
 from benchmarks.agreement.host_tool_cases.generator import Interface, generate
 from benchmarks.agreement.runbook_lab import machine

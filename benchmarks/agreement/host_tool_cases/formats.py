@@ -3,13 +3,8 @@
 from __future__ import annotations
 
 import yaml
-from multicast_harness._internal.site.host_settings.table import (
-    BOND_OPTIONS,
-    BRIDGE_OPTIONS,
-    PORT_OPTIONS,
-    ValueType,
-)
 
+from _mcast_site.model.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS, ValueType
 from benchmarks.agreement.host_tool_cases.generator import Interface
 
 Files = dict[str, str]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from random import Random
 
-from multicast_harness._internal.site.host_settings.table import (
+from _mcast_site.model.host_settings.table import (
     ARP_MODES,
     BOND_MODES,
     BOND_OPTIONS,

@@ -19,13 +19,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from multicast_harness import Outcome
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.assumptions import Assumption, AssumptionCode
 from benchmarks.agreement.cluster_agreement_cases import comparison as clusters
 from benchmarks.agreement.fencing import states_of
+from multicast_harness import Outcome
 from .faults import SEND_INTERVAL_S, SILENT_KINDS, Kind, Phase
 from .generator import PATHS, Case
 from .networks import GATEWAY, HOST

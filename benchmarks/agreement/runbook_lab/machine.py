@@ -13,9 +13,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
-
+from _mcast.engine.kernels import cache
+from _mcast.engine.virtual.cpu_affinity import pinned_to_one_cpu
 from benchmarks.agreement.runbook_lab import LabError
 from support import REPOSITORY
 

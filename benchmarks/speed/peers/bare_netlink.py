@@ -9,10 +9,10 @@ from __future__ import annotations
 import os
 from ipaddress import IPv4Address, IPv4Interface
 
-from multicast_harness._internal.engine.netns.linux import messages
-from multicast_harness._internal.engine.netns.linux.messages import VethEnd
-from multicast_harness._internal.engine.netns.linux.namespaces import creating_namespaces, current_namespace
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from _mcast.engine.netns.linux import messages
+from _mcast.engine.netns.linux.messages import VethEnd
+from _mcast.engine.netns.linux.namespaces import creating_namespaces, current_namespace
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
 
 _FIRST_BRIDGE, _UPLINKS, _DOWNLINKS, _PORTS = 2, 4000, 5000, 10_000
 """The first interface index for each kind of device."""

@@ -14,21 +14,16 @@ from random import Random
 from typing import Any
 
 import simpy
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import (
-    Effect,
-    ForwardingMode,
-    Send,
-    SnoopingTable,
-    TableChange,
-)
-from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingTables
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanSwitch
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Effect, ForwardingMode, Send, SnoopingTable, TableChange
+from _mcast.net.protocols.forwarding_rules import ForwardingTables
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import Cast, Plan, PlanHost, PlanSwitch
 
 
 class Device:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ..linux_commands import is_namespace_sysctl
 from .boot_software import KEYFILES
+from .linux_commands import is_namespace_sysctl
 
 _CONFIGURATION = r"/(?:etc|(?:usr/(?:local/)?)?lib)"
 _SYSCTL_FILE = re.compile(rf"/etc/sysctl\.conf|{_CONFIGURATION}/sysctl\.d/[^/]+\.conf")

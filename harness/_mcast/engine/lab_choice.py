@@ -171,7 +171,7 @@ def _support(plans: Sequence[Plan], name: str) -> Support:
 
 def _support_in_virtual_time(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks. Raises HostError or LabError."""
-    from ..site.linux_commands import link_types  # noqa: PLC0415  needed only for auto
+    from ..config.linux_commands import link_types  # noqa: PLC0415  needed only for auto
     from .virtual import memory  # noqa: PLC0415
 
     memory.choose_folder(memory.candidate_folders(), memory.limit_mb(plan))

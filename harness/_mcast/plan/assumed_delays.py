@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from ..assumptions import Assumption, AssumptionCode
+from ..config.tree_timers import ASSUMED, MIGRATE_TIME_S
 from ..scenario.loader import LoadedVariant
 from ..scenario.sections.switch_tree import TreeMode
-from ..site.tree_timers import ASSUMED, MIGRATE_TIME_S
 from .resolve.device_names import chassis_of
 from .resolve.reachability import adjacency_lists, breadth_first_search
 from .types.actions import ActionKind

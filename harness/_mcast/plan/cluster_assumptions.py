@@ -10,6 +10,8 @@ from dataclasses import dataclass, replace
 from itertools import islice, permutations
 
 from ..assumptions import Assumption, AssumptionCode, AssumptionKind
+from ..config.cluster import Transport
+from ..config.corosync_keys import ONLY_KNET
 from ..net.protocols.firewall.frames import udp_packet
 from ..net.protocols.firewall.packet import ConntrackState
 from ..net.protocols.totem.packing import DOWNLIST_BYTES
@@ -20,8 +22,6 @@ from ..scenario.loader import LoadedVariant
 from ..scenario.sections.cluster_options import KnetKeys
 from ..scenario.sections.tools import CorosyncSettings, CorosyncUse
 from ..scenario.source import FilePosition, Mapping, Node, Scalar
-from ..site.cluster import Transport
-from ..site.corosync_keys import ONLY_KNET
 from ..verdict.acceptance import KNET_PAUSE
 from .path_firewalls import PathFirewalls
 from .resolve.names import Loc

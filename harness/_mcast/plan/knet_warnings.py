@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..site.cluster import Transport
+from ..config.cluster import Transport
 from .resolve.reachability import adjacency_lists, breadth_first_search
 from .settings.firewall import PlanWarning
 from .types.model import Plan, PlanHost

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
 
+from ..config.linux_commands import firewall_call, is_legacy
 from ..net.protocols.firewall.loading import load_ruleset
 from ..net.protocols.firewall.outcomes import exact_verdict, on_possible_interfaces
 from ..net.protocols.firewall.packet import Direction, Packet
@@ -21,7 +22,6 @@ from ..net.protocols.firewall.rules import (
     UnsupportedRuleError,
 )
 from ..net.protocols.firewall.ruleset import Ruleset
-from ..site.linux_commands import firewall_call, is_legacy
 from .types.devices import FirewallCommand, HostCommand
 from .types.model import ActionKind, Plan
 

@@ -1,6 +1,6 @@
 """Generate the fault catalogue, ``docs/reference/faults.md``, from the descriptions in the scenario files.
 
-Run ``python -m multicast_harness._internal.scenario.faults [PAGE]`` to write the page. Each scenario folder
+Run ``python -m _mcast.scenario.faults [PAGE]`` to write the page. Each scenario folder
 represents one cause of faults. The index is built from the symptoms listed in the files, and each file gets
 an entry that lists its variants. No scenarios are run or evaluated.
 """
@@ -14,8 +14,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from _mcast.scenario.source import Mapping, Node, Scalar, Sequence, read
 from multicast_harness import shipped
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, read
 
 CAUSES = {
     "querier-missing": "Missing querier",

@@ -25,17 +25,7 @@ from .model import Scenario, VariantRole
 from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
 from .sections.expectations import Expectation
-from .source import (
-    FilePosition,
-    Mapping,
-    Node,
-    Scalar,
-    find,
-    merge,
-    parse,
-    read,
-    to_data,
-)
+from .source import FilePosition, Mapping, Node, Scalar, find, merge, parse, read, to_data
 from .variant_merging import merge_variants, without_keys
 from .vlans import with_vlans_as_mappings
 

@@ -1,6 +1,6 @@
 """The JSON Schema of the scenario language, for completion and validation in editors.
 
-``python -m multicast_harness._internal.scenario.schema [FOLDER]`` writes all schemas, including
+``python -m _mcast.scenario.schema [FOLDER]`` writes all schemas, including
 ``profile.schema.json``. A variant specifies only its changes, so it uses the scenario's definitions with no
 required keys. In a variant, and in a network merged over a topology, null deletes the base's value.
 """
@@ -15,11 +15,11 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
-from multicast_harness._internal.scenario import fields
-from multicast_harness._internal.scenario.model import Scenario, Topology
-from multicast_harness._internal.scenario.profiles.schema import schema_for_profiles
-from multicast_harness._internal.scenario.sections.firewall import Firewall
-from multicast_harness._internal.scenario.sections.network import Network
+from _mcast.scenario import fields
+from _mcast.scenario.model import Scenario, Topology
+from _mcast.scenario.profiles.schema import schema_for_profiles
+from _mcast.scenario.sections.firewall import Firewall
+from _mcast.scenario.sections.network import Network
 
 Schema = dict[str, Any]
 

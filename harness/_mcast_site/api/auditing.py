@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from _mcast.api.scenarios import Source, variant_of
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.verdict.acceptance import unaccepted
 from ..changes.planned.origin import apply_to_origin, has_unknown_switch, may_run_old_corosync
-from ..engine.batch.coordinator import Batch
 from ..search.audit import run
 from ..search.audit.model import AuditResult
-from ..verdict.acceptance import unaccepted
-from .scenarios import Source, variant_of
 from .site_options import parse_site_options
 
 

@@ -6,12 +6,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from _mcast.api.scenarios import FilePath
+from _mcast.errors import ArgumentError, ExitCode
 from ..changes.change_check.acceptance import AcceptArgument
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.report import ChangeReport
-from ..errors import ArgumentError, ExitCode
 from ..ingest.load import Site
-from .scenarios import FilePath
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,6 +6,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 
+from _mcast.api.scenarios import FilePath
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import ArgumentError, ExitCode
 from ..changes.change_check.acceptance import AcceptArgument, is_accepted, parse_acceptance
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.gate import ChangeCheck
@@ -19,13 +22,10 @@ from ..changes.change_check.needs_check import NeedOptions
 from ..changes.change_check.report import ChangeReport
 from ..changes.needs.flows import parse_named_flow
 from ..changes.tickets.check import CommandFile, TicketCheck, contains_commands, describe_fragments
-from ..engine.batch.coordinator import Batch
-from ..errors import ArgumentError, ExitCode
 from ..ingest.load import Site
 from ..rollouts.procedures.ordering.order_check import check_order
 from ..site_options import SiteOptions
 from .booting import BootOptions
-from .scenarios import FilePath
 from .site_options import as_strings, parse_site_options
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
+from _mcast.api.scenarios import FilePath
+from _mcast.errors import ArgumentError
 from ..case.run import Case, diagnose_site
-from ..errors import ArgumentError
 from ..ingest.draft.measured_profiles import assign_profiles
 from ..ingest.load import load_site
-from ..site.flows import parse_flow
-from .scenarios import FilePath
+from ..model.flows import parse_flow
 from .site_options import as_strings, parse_site_options
 
 DEFAULT_WITHIN_S = 15.0

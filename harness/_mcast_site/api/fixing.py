@@ -5,27 +5,28 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from ..analysis.verdicts.model import Status
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.analysis.verdicts.model import Status
+from _mcast.api.scenarios import Source, check_backend, plan_of, variant_of
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.batch.alternatives import plan_sensitivity
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.lab_choice import resolve_backend
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.review.checks import preview
+from _mcast.engine.runner.sensitivity import Sensitivity, vendor_defaults
+from _mcast.errors import HostError
+from _mcast.plan.build import build
+from _mcast.plan.relevance import relevant_assumptions
+from _mcast.plan.types.model import Plan
+from _mcast.platform_names import resolve_platform
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import VariantRole
 from ..changes.fix_commands import FixCommands
 from ..emit.data import switches
-from ..engine.batch.alternatives import plan_sensitivity
-from ..engine.batch.coordinator import Batch
-from ..engine.lab_choice import resolve_backend
-from ..engine.runner import backends
-from ..engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
-from ..engine.runner.outcome import Outcome
-from ..engine.runner.pool import Pool
-from ..engine.runner.request import RunRequest
-from ..engine.runner.review.checks import preview
-from ..engine.runner.sensitivity import Sensitivity, vendor_defaults
-from ..errors import HostError
-from ..plan.build import build
-from ..plan.relevance import relevant_assumptions
-from ..plan.types.model import Plan
-from ..platform_names import resolve_platform
-from ..scenario.loader import LoadedVariant
-from ..scenario.model import VariantRole
 from ..search.fix.result import FixResult, LabProof
 from ..search.fix.search import (
     Fix,
@@ -37,7 +38,6 @@ from ..search.fix.search import (
     predicted_status,
 )
 from ..search.fix.side_effects import unproven_effects
-from .scenarios import Source, check_backend, plan_of, variant_of
 
 _EXPECTS_FAULT = (
     'the variant {} has the role "fault", so its expectations describe the symptom; '

@@ -8,8 +8,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
+from _mcast.api.scenarios import FilePath, store_scenario
+from _mcast.errors import ArgumentError, ScenarioError
+from _mcast.scenario.loader import LoadedVariant, examine
 from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
-from ..errors import ArgumentError, ScenarioError
 from ..ingest.bundles import InputFileError
 from ..ingest.draft.measured_profiles import assign_profiles, split_option
 from ..ingest.draft.model import Draft
@@ -20,9 +22,7 @@ from ..ingest.draft.withheld_verdicts import mark_withheld_verdicts
 from ..ingest.file_parser import FileStatus
 from ..ingest.load import Site, load_site
 from ..ingest.valid_draft import ValidDraft, draft_site, valid_draft, with_profiles
-from ..scenario.loader import LoadedVariant, examine
 from ..site_options import NO_OPTIONS, SiteOptions
-from .scenarios import FilePath, store_scenario
 from .site_options import parse_site_options
 
 

@@ -6,13 +6,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from _mcast.api.scenarios import FilePath
+from _mcast.errors import ArgumentError
 from ..changes.change_check.acceptance import parse_acceptance
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.load_check import decline_to_load, load_in_namespace
 from ..changes.change_check.losses import IntendedLoss
 from ..changes.change_check.needs_check import CheckScope
 from ..changes.change_check.report import ChangeReport
-from ..errors import ArgumentError
 from ..rollouts.boot_check.rehearsals import is_booted_repair, with_boot
 from ..rollouts.rehearsal.end_state import EndStateCheck
 from ..rollouts.rehearsal.given_steps import read_steps
@@ -21,7 +22,6 @@ from ..rollouts.rehearsal.result import Rehearsal
 from ..rollouts.rehearsal.workflow import RehearsalRequest, run_rehearsal
 from .booting import BootOptions
 from .changes import apply_acceptances, command_files, complete_options, need_options
-from .scenarios import FilePath
 from .site_options import as_strings, parse_site_options
 
 

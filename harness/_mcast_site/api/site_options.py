@@ -7,14 +7,14 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from ..errors import ArgumentError
-from ..image_sources import SourceKind, parse_source
-from ..plan.types.fencing import FencingKind
-from ..platform_names import resolve_platform
-from ..scenario.source import closest
-from ..site.host_settings.tools import TOOL_CHOICES
+from _mcast.api.scenarios import FilePath
+from _mcast.errors import ArgumentError
+from _mcast.image_sources import SourceKind, parse_source
+from _mcast.plan.types.fencing import FencingKind
+from _mcast.platform_names import resolve_platform
+from _mcast.scenario.source import closest
+from ..model.host_settings.tools import TOOL_CHOICES
 from ..site_options import MULTICAST_STATES, NO_FENCING, SiteOptions
-from .scenarios import FilePath
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from _mcast.api.scenarios import FilePath
 from ..changes.planned.folder import UnwritableFixError, WrittenFix, write_change
-from ..site.changes import SiteChange
-from .scenarios import FilePath
+from ..model.changes import SiteChange
 
 
 def write_fix(change: SiteChange | None, folder: FilePath) -> WrittenFix:

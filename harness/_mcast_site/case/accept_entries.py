@@ -5,13 +5,13 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from ..errors import HarnessError
-from ..plan.build import build
-from ..plan.relevance import relevant_assumptions
-from ..reporting.text.assumptions import format_accept_entries
-from ..scenario.loader import load
-from ..testing.scenario_check import ScenarioCheck
-from ..verdict.acceptance import PLACEHOLDER
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.plan.relevance import relevant_assumptions
+from _mcast.reporting.text.assumptions import format_accept_entries
+from _mcast.scenario.loader import load
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.verdict.acceptance import PLACEHOLDER
 
 _COMMENT = f"# For strict mode, review each assumption, and replace {PLACEHOLDER} with your reason."
 

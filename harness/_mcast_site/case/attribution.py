@@ -6,20 +6,20 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
-from ..analysis.explanation.model import Explanation, HopKind
-from ..analysis.explanation.network_state import NetworkState
-from ..analysis.explanation.port_faults import access_port
-from ..analysis.observations.history import History
-from ..analysis.verdicts.phrases import listed
-from ..assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast.analysis.explanation.model import Explanation, HopKind
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.explanation.port_faults import access_port
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast.plan.topology.separation import find_separating_faults
+from _mcast.plan.types.disconnections import DisconnectionKind
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles import DataPlane
 from ..diagnosis.cause_types import FaultSite
 from ..diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED
-from ..plan.topology.separation import find_separating_faults
-from ..plan.types.disconnections import DisconnectionKind
-from ..plan.types.model import Plan
-from ..scenario.profiles import DataPlane
+from ..model.port_flags import PORT_FLAGS
 from ..search.fix.model import CandidateChange, Permitted, Place, Risk
-from ..site.port_flags import PORT_FLAGS
 from .forecast import cluster_of
 
 Keys = tuple[str, ...]

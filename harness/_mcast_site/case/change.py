@@ -10,7 +10,7 @@ from ..changes.planned.description import changed_lines
 from ..diagnosis.cause_types import FaultSite
 from ..emit.site_change import describe_test
 from ..ingest.load import Site
-from ..site.changes import CommandStatus, FilePatch, SiteChange, SiteEdit, SwitchCommands
+from ..model.changes import CommandStatus, FilePatch, SiteChange, SiteEdit, SwitchCommands
 from .presentation.content import CaseFix, FixStep
 from .proposals import Proposal
 

@@ -6,6 +6,8 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from _mcast.errors import HarnessError
+from _mcast.text import join_names
 from ..changes.needs.delivery import Health
 from ..changes.needs.running_state import with_daemons
 from ..changes.planned.blocked_needs import open_blocked_needs
@@ -13,12 +15,11 @@ from ..changes.planned.description import describe_patches
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
-from ..errors import HarnessError
 from ..facts.hosts import Interface
 from ..health.observation import observe
 from ..ingest.live_commands import LIVE_NETWORK
 from ..ingest.load import Site
-from ..site.changes import (
+from ..model.changes import (
     START_COROSYNC,
     AddressRemoval,
     FilePatch,
@@ -27,7 +28,6 @@ from ..site.changes import (
     KeyCopy,
     SwitchCommands,
 )
-from ..text import join_names
 from . import configured_faults, multicast_fixes, peer_fix
 from .change import propose, with_tested_steps
 from .presentation.content import CaseFix, FixStep

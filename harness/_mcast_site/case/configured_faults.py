@@ -11,7 +11,9 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
-from ..assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import HarnessError
+from _mcast.text import join_names
 from ..changes.needs.assessment import NeedResult
 from ..changes.needs.delivery import Health
 from ..changes.needs.evidence import current_card_names
@@ -21,10 +23,8 @@ from ..changes.planned.path_patches import mesh_routes
 from ..diagnosis.cause_types import FaultSite
 from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
 from ..emit.comparison import ALLOWED
-from ..errors import HarnessError
 from ..ingest.load import Site
-from ..site.changes import FilePatch, SettingKey, SiteChange, SwitchCommands
-from ..text import join_names
+from ..model.changes import FilePatch, SettingKey, SiteChange, SwitchCommands
 from .attribution import Keys, attributed_cause, node_port_title
 from .change import propose
 from .host_corrections import HostCorrection, host_corrections, rename_cards

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
+from _mcast.text import join_names
 from ..changes.change_check.config_version import VERSION_SETTING
 from ..changes.change_check.inputs.written_fix import with_commit
 from ..diagnosis.cause_types import Cause
@@ -11,10 +14,7 @@ from ..emit.differences import apply_commands, parse_text
 from ..ingest.configs.read import Configuration
 from ..ingest.draft.progress import named_switches
 from ..ingest.load import Site
-from ..secrets import redact
-from ..site.changes import FilePatch, HostCommands, SwitchCommands
-from ..terminal import replace_unprintable
-from ..text import join_names
+from ..model.changes import FilePatch, HostCommands, SwitchCommands
 from .proposals import ChosenFix
 
 _MAX_LINES = 4

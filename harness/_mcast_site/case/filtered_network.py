@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from _mcast.plan.build import build
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import Data
+from _mcast.testing.trial import Edit, TimedBatch, edited
 from ..diagnosis.traffic import Traffic
 from ..health.symptom import Symptom
-from ..plan.build import build
-from ..scenario.loader import LoadedVariant
-from ..scenario.source import Data
 from ..search.fix.model import CandidateChange, Risk
 from ..search.fix.search import apply_changes, is_healthy
-from ..testing.trial import Edit, TimedBatch, edited
 from .forecast import SHORT_S, Forecast, cluster_of, forecast, until
 from .loss_trace import trace_losses
 

@@ -6,10 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from ..analysis.verdicts.phrases import listed
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.errors import HarnessError
+from _mcast.testing.trial import OnProgress
 from ..changes.planned.folder import planned_site
-from ..errors import HarnessError
 from ..ingest.load import Site
+from ..model.changes import SwitchCommands
 from ..rollouts.procedures.instructions.model import ONLY_WAITS, CommandBlock, CommandKind, Instructions
 from ..rollouts.procedures.instructions.requirements import NeedRequirement, SummarisedRequirement
 from ..rollouts.procedures.ordering.assessments import is_link_need
@@ -18,8 +20,6 @@ from ..rollouts.procedures.prediction import predict_instructions
 from ..rollouts.rehearsal.multicast_timers import MulticastTimers
 from ..rollouts.rehearsal.network import RehearsalNetwork
 from ..rollouts.rehearsal.schedule import schedule
-from ..site.changes import SwitchCommands
-from ..testing.trial import OnProgress
 from .presentation.content import CaseFix, FixAction, FixLine, FixStep, LineKind
 
 _WAIT = FixLine(LineKind.WAIT, "until the nodes have settled")

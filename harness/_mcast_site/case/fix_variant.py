@@ -8,15 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import Data, parse, to_data
+from _mcast.testing.scenario_data import scenario_sections, variant_changes, without_citations
+from _mcast.testing.trial import GENERATED, Edit, edited
 from ..changes.planned.folder import planned_site, with_loaded_edits
 from ..ingest.edited_archives import has_edited_front_end
 from ..ingest.load import Site
-from ..scenario.loader import LoadedVariant
-from ..scenario.source import Data, parse, to_data
 from ..search.fix.model import CandidateChange
 from ..search.fix.search import apply_changes
-from ..testing.scenario_data import scenario_sections, variant_changes, without_citations
-from ..testing.trial import GENERATED, Edit, edited
 from .change import with_applied_change
 from .forecast import import_site, load_draft, without_guessed_snooping
 from .proposals import ChosenFix, Proposal

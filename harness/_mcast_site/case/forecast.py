@@ -7,10 +7,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from ..analysis.observations.history import History
-from ..analysis.verdicts.availability import Availability, clipped
-from ..analysis.verdicts.model import Status, Verdict
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.availability import Availability, clipped
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import Transport
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.loader import LoadedVariant, load
+from _mcast.scenario.source import Data
+from _mcast.scenario.variant_merging import BASE
+from _mcast.testing.trial import Edit, TimedBatch, duration, edited
 from ..diagnosis.topics.hosts.link_directions import Delivery
 from ..diagnosis.traffic import Traffic
 from ..health.comparison import Aspect, HealthPattern, Property
@@ -23,15 +31,7 @@ from ..ingest.draft.nodes import NodeIdentity
 from ..ingest.draft.text import scenario_text
 from ..ingest.load import Site
 from ..ingest.valid_draft import ValidDraft, draft_site, valid_draft, with_profiles
-from ..plan.build import build
-from ..plan.types.model import Plan
-from ..plan.workloads.corosync import PlanCorosync
-from ..scenario.loader import LoadedVariant, load
-from ..scenario.source import Data
-from ..scenario.variant_merging import BASE
-from ..site.changes import NO_CONDITIONS, FaultConditions
-from ..site.cluster import Transport
-from ..testing.trial import Edit, TimedBatch, duration, edited
+from ..model.changes import NO_CONDITIONS, FaultConditions
 from .missing_input.guesses import without_identified_folders
 from .recorded_nodes import own_configs, without_icmp_limits
 

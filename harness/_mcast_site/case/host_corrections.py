@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from _mcast.net.wire.membership import Address
+from _mcast.secrets import HIDDEN
 from ..changes.needs.card_names import with_card_names
 from ..changes.needs.state import SiteState, link_addresses
 from ..changes.planned.files import PlannedFiles, device_path
@@ -12,11 +14,9 @@ from ..changes.planned.firewalls import is_firewall_file
 from ..changes.planned.network import host_network_files
 from ..diagnosis.cause_types import FaultSite
 from ..ingest.site_network.hosts import Host, OwnAddress
-from ..net.wire.membership import Address
-from ..secrets import HIDDEN
-from ..site.ceph import CephConfig
-from ..site.changes import HostCommands
-from ..site.host_settings.interfaces import bond_options
+from ..model.ceph import CephConfig
+from ..model.changes import HostCommands
+from ..model.host_settings.interfaces import bond_options
 from .attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
 
 _ADDRESS_CAUSES = ("address-missing",)

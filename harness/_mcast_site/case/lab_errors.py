@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ..engine.runner.backends import without_backend_option
-from ..errors import HarnessError, ScenarioError
-from ..secrets import redact
-from ..terminal import replace_unprintable
+from _mcast.engine.runner.backends import without_backend_option
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
 
 
 def describe_error(error: HarnessError) -> str:

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ..analysis.observations.host_checks import HostChecked
+from _mcast.analysis.observations.host_checks import HostChecked
 from ..collect.namespace import list_namespace_state
-from ..site.flows import Flow
+from ..model.flows import Flow
 
 if TYPE_CHECKING:
-    from ..analysis.explanation.lab_hosts.passages import Passage
+    from _mcast.analysis.explanation.lab_hosts.passages import Passage
 
 
 class LabInspector:

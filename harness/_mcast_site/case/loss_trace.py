@@ -11,27 +11,27 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 from typing import TYPE_CHECKING
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.firewall.loading import load_ruleset
+from _mcast.net.protocols.firewall.outcomes import TooManyRulesError, outcome
+from _mcast.net.protocols.firewall.packet import UDP, ConntrackState, Direction, Packet
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import Data
+from _mcast.testing.trial import Edit, TimedBatch, duration, edited
 from ..diagnosis.topics.hosts.link_directions import Delivery
 from ..diagnosis.traffic import Traffic
-from ..engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
-from ..errors import ScenarioError
 from ..health.comparison import Aspect, HealthPattern, Property
 from ..health.losses import Losses
 from ..health.measurement import run_differences
 from ..health.symptom import Symptom
 from ..ingest.draft.measured_profiles import list_alternatives
 from ..ingest.valid_draft import ValidDraft
-from ..net.protocols.firewall.loading import load_ruleset
-from ..net.protocols.firewall.outcomes import TooManyRulesError, outcome
-from ..net.protocols.firewall.packet import UDP, ConntrackState, Direction, Packet
-from ..plan.build import build
-from ..plan.types.model import Plan, PlanHost
-from ..plan.workloads.corosync import PlanCorosync
-from ..scenario.loader import LoadedVariant
-from ..scenario.source import Data
-from ..site.changes import NO_CONDITIONS, FaultConditions
-from ..testing.trial import Edit, TimedBatch, duration, edited
+from ..model.changes import NO_CONDITIONS, FaultConditions
 from .forecast import (
     LONG_S,
     MULTICAST_CLUSTER,

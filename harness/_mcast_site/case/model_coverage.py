@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.ranking import DAEMON_EXITS

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from _mcast.reporting.diagram.model import GUESSED_PROFILE
 from ..changes.needs.lost_multicast import shows_lost_multicast
 from ..changes.needs.state import SiteState, link_addresses
 from ..changes.planned.files import NoPatchError, PlannedFiles
@@ -15,9 +16,8 @@ from ..diagnosis.ranking import cited_facts
 from ..diagnosis.topics.simulation import QUERIER_CAUSES
 from ..facts.snooping import FailedQuerierHook
 from ..ingest.draft.hosts.uplinks import uplink_at
-from ..reporting.diagram.model import GUESSED_PROFILE
+from ..model.changes import HostCommands
 from ..search.fix.model import CandidateChange, Risk
-from ..site.changes import HostCommands
 from .change import propose
 from .filtered_network import FILTERED_KEY
 from .presentation.content import FixStep

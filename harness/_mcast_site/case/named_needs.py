@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ArgumentError
 from ..changes.needs.cluster_versions import NoClusterError
-from ..errors import ArgumentError
 from ..ingest.load import Site
 from .simulation import MODEL
 from .site_needs import SiteNeeds, describe_needs

@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
+from _mcast.text import join_names
 from ..changes.needs.state import SiteState, link_addresses
 from ..changes.planned.cluster import align_copy, replace_value, update_stale_copies
 from ..changes.planned.description import describe_patches
@@ -25,8 +26,7 @@ from ..facts.logs import LogEvent
 from ..facts.traffic import NameAddress
 from ..ingest.bundles.service_files import all_files
 from ..ingest.load import Site
-from ..site.changes import FilePatch
-from ..text import join_names
+from ..model.changes import FilePatch
 from .change import propose
 from .proposals import Proposal
 from .reading import Reading, is_only_configuration

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
+from _mcast.text import all_nodes, join_names, split_at_nodes
 from ..diagnosis.cause_types import Cause, FaultSite
 from ..diagnosis.topics.simulation import ModelFinding
+from ..model.changes import FaultConditions, HostCommands, SiteChange
 from ..search.fix.model import CandidateChange
-from ..site.changes import FaultConditions, HostCommands, SiteChange
-from ..text import all_nodes, join_names, split_at_nodes
 from .presentation.content import CaseFix
 
 

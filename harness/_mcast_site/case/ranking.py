@@ -9,7 +9,7 @@ from ..changes.planned.apply import apply_change
 from ..changes.planned.firewalls import is_firewall_file
 from ..diagnosis.cause_types import FaultSite
 from ..ingest.load import Site
-from ..site.changes import FilePatch, SiteChange, SiteEdit, SwitchCommands
+from ..model.changes import FilePatch, SiteChange, SiteEdit, SwitchCommands
 from .proposals import Proposal
 from .site_needs import NeedEffect, SiteNeeds
 

@@ -7,7 +7,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast.errors import ExitCode
+from _mcast.terminal import replace_unprintable
+from _mcast.verdict import decide
 from ..diagnosis import Cause, diagnose, verdict
 from ..diagnosis.assessment import Assessment, NextStep, assess
 from ..diagnosis.fact_index import FactIndex
@@ -20,7 +23,6 @@ from ..diagnosis.review.limits import covers_recent_period
 from ..diagnosis.review.settled import is_recorded_as_working
 from ..diagnosis.review.summary import review
 from ..diagnosis.topics.hosts.host_paths import ClusterStatus
-from ..errors import ExitCode
 from ..facts import ClusterLink, ClusterSeen, Fact, Place
 from ..facts.gaps import Gap, GapKind
 from ..facts.hosts import CorosyncUnreachable, ServiceState
@@ -30,8 +32,6 @@ from ..health.observation import observe
 from ..ingest.bundles import STDIN, Inputs, MemberKind, Unread
 from ..ingest.material import LineKey, Material
 from ..ingest.outputs.base.parsed_output import ParsedOutput
-from ..terminal import replace_unprintable
-from ..verdict import decide
 from .missing_input.guesses import without_identified_folders
 
 _ESSENTIAL_COMMANDS = (

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ..assumptions import Assumption
+from _mcast.assumptions import Assumption
+from _mcast.verdict import Claim, Context, decide
 from ..diagnosis.cause_types import Cause
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.topics.firewall.firewall_advice import advise
@@ -19,8 +20,7 @@ from ..facts.hosts import Interface, KeyFingerprint, Neighbour
 from ..facts.names import join_names
 from ..facts.switch_state import PortState
 from ..ingest.cluster_inputs.auth_keys import key_source
-from ..search.fix.model import CandidateChange
-from ..site.changes import (
+from ..model.changes import (
     START_COROSYNC,
     AddressRemoval,
     HostCommands,
@@ -29,8 +29,8 @@ from ..site.changes import (
     SiteChange,
     SiteEdit,
 )
-from ..site.openings import FRONT_END_PROGRAMS
-from ..verdict import Claim, Context, decide
+from ..model.openings import FRONT_END_PROGRAMS
+from ..search.fix.model import CandidateChange
 from .filtered_network import FILTERED_KEY
 from .presentation.content import CaseFix, FixStep, ReproductionStatus
 from .proposals import Proposal, group_by_nodes

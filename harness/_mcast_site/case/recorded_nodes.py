@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ..assumptions import AssumptionCode
-from ..errors import HarnessError
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import HarnessError
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, UDP
+from _mcast.scenario.cluster_config.redaction import without_secrets
 from ..ingest.cluster_inputs.config_copies import cluster_differences
 from ..ingest.draft.evidence import HostRules
 from ..ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from ..ingest.draft.model import Draft
 from ..ingest.load import Site
-from ..net.protocols.firewall.conditions import Field
-from ..net.protocols.firewall.packet import ICMPV6, IGMP, UDP
-from ..scenario.cluster_config.redaction import without_secrets
-from ..site.names import match_device_name
+from ..model.names import match_device_name
 
 
 def absent_nodes(site: Site, draft: Draft) -> tuple[str, ...]:

@@ -5,24 +5,24 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator, Mapping
 
-from ..diagnosis.ranking import DAEMON_EXITS
-from ..errors import ExitCode, HarnessError
-from ..ingest.load import Site
-from ..ingest.valid_draft import validate_text
-from ..output import OutputKind
-from ..plan.build import build
-from ..scenario.loader import LoadedVariant
-from ..scenario.source import Data, to_data
-from ..search.fix.search import is_healthy
-from ..site.changes import UnknownNetwork
-from ..testing.scenario_data import (
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.output import OutputKind
+from _mcast.plan.build import build
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import Data, to_data
+from _mcast.testing.scenario_data import (
     Section,
     dump_scenario,
     scenario_sections,
     variant_changes,
     with_auto_backend,
 )
-from ..testing.trial import TimedBatch, duration, edited
+from _mcast.testing.trial import TimedBatch, duration, edited
+from ..diagnosis.ranking import DAEMON_EXITS
+from ..ingest.load import Site
+from ..ingest.valid_draft import validate_text
+from ..model.changes import UnknownNetwork
+from ..search.fix.search import is_healthy
 from .filtered_network import FILTERED_TEXT
 from .forecast import (
     LONG_S,

@@ -8,8 +8,14 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import groupby
 
-from ..analysis.verdicts.model import Status
-from ..analysis.verdicts.verification import Verification, verify
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.verification import Verification, verify
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.testing.trial import TimedBatch, TimeLimitError
+from _mcast.verdict import decide
 from ..diagnosis.cause_types import FaultSite
 from ..diagnosis.causes import CAUSES_BY_KEY
 from ..diagnosis.topics.simulation import QUERIER_CAUSES
@@ -18,18 +24,12 @@ from ..emit.network import DeviceCommands
 from ..emit.site_change import site_change
 from ..emit.steps import ChangeStep
 from ..emit.substitution import fill_placeholders
-from ..errors import HarnessError
 from ..facts.snooping import Snooping
-from ..plan.build import build
-from ..plan.types.model import Plan
-from ..scenario.loader import LoadedVariant
+from ..model.names import mentions
 from ..search.fix.candidates import CandidateChange, candidate_changes
 from ..search.fix.model import Risk
 from ..search.fix.search import Fix, apply_changes, find_fixes, is_healthy
 from ..search.fix.side_effects import unproven_effects
-from ..site.names import mentions
-from ..testing.trial import TimedBatch, TimeLimitError
-from ..verdict import decide
 from .attribution import Keys, changed_sites, is_host_bridge, removed_causes
 from .forecast import LONG_S, Forecast, depends_on_snooping, until
 from .presentation.content import CaseFix, FixStep

@@ -8,13 +8,15 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from ..assumptions import Assumption, AssumptionKind
+from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.errors import ExitCode
+from _mcast.reporting.timeline.spans import MembershipSpan
+from _mcast.secrets import HIDDEN, redact_journal
 from ..diagnosis.cause_types import Cause, CauseEvidence, Level
 from ..diagnosis.incidents.coinciding import find_coinciding_lines
 from ..diagnosis.incidents.tracker import HOST_RESET
 from ..diagnosis.incidents.types import Timeline
 from ..diagnosis.review.health import is_undisturbed
-from ..errors import ExitCode
 from ..facts import ClusterLink, ClusterSeen, Fact, Place, Snooping
 from ..facts.event_kinds import FENCING_EVENTS
 from ..facts.experiments import ResetSetting
@@ -22,8 +24,6 @@ from ..facts.log_context import Severity
 from ..facts.logs import classify_event, describe_event
 from ..health.symptom import Symptom
 from ..ingest.material import LineKey, Material
-from ..reporting.timeline.spans import MembershipSpan
-from ..secrets import HIDDEN, redact_journal
 from .presentation.content import (
     CaseCause,
     CaseEvent,

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED
 from ..ingest.draft.hosts.uplinks import uplink_at
 from ..ingest.load import Site
-from ..site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
+from ..model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 from .attribution import decisive_guesses
 from .filtered_network import FILTERED_KEY
 from .forecast import Forecast

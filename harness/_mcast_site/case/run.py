@@ -7,23 +7,23 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from ..assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode, HarnessError, ScenarioError
+from _mcast.reporting.diagram.model import GUESSED_PROFILE
+from _mcast.scenario.cluster_config.corosync_rejections import RejectedConfigError
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
+from _mcast.testing.trial import OnProgress, TimedBatch
 from ..diagnosis.cause_types import Cause
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.review.limits import harmless_rate_limits
 from ..diagnosis.topics.firewall.firewall_findings import firewalls_accept_cluster
-from ..errors import ExitCode, HarnessError, ScenarioError
 from ..health.observation import observe
 from ..health.symptom import Symptom
 from ..ingest.bundles import Inputs
 from ..ingest.load import Site
 from ..ingest.valid_draft import ValidDraft, specified_fencing
-from ..reporting.diagram.model import GUESSED_PROFILE
-from ..scenario.cluster_config.corosync_rejections import RejectedConfigError
-from ..secrets import redact
-from ..site.changes import SiteChange
-from ..terminal import replace_unprintable
-from ..testing.trial import OnProgress, TimedBatch
+from ..model.changes import SiteChange
 from .forecast import import_site, without_guessed_snooping
 from .incident.selection import has_probable_cause, past_incident
 from .missing_input.evidence_nodes import match_evidence, suspects_network

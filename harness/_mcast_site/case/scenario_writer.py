@@ -6,12 +6,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 
-from ..errors import HarnessError
+from _mcast.errors import HarnessError
+from _mcast.scenario.source import Data
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.testing.scenario_data import Section
+from _mcast.testing.trial import OnProgress
 from ..ingest.load import Site
-from ..scenario.source import Data
-from ..testing.scenario_check import ScenarioCheck
-from ..testing.scenario_data import Section
-from ..testing.trial import OnProgress
 from .accept_entries import with_accept_entries
 from .incident.remedies import RemedyTrial
 from .incident.result import Replay

@@ -8,8 +8,13 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 
-from ..analysis.verdicts.phrases import listed
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.testing.trial import TimedBatch, TimeLimitError
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.ranking import DAEMON_EXITS
@@ -17,17 +22,12 @@ from ..diagnosis.risks import EXPIRY_CAUSES
 from ..diagnosis.topics.multicast.delivery_findings import find_cluster_loss_at_expiry
 from ..diagnosis.topics.multicast.probe_findings import has_probed_expiry
 from ..diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED, ModelFinding
-from ..errors import HarnessError, ScenarioError
 from ..facts.snooping import Snooping
 from ..health.comparison import ONSET, Aspect, describe_differences
 from ..health.symptom import Symptom
 from ..ingest.draft.fault_conditions import condition_assumptions
 from ..ingest.valid_draft import ValidDraft
-from ..plan.build import build
-from ..plan.types.model import Plan
-from ..scenario.loader import LoadedVariant
-from ..site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
-from ..testing.trial import TimedBatch, TimeLimitError
+from ..model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 from .attribution import (
     attributed_cause,
     decisive_guesses,

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from _mcast.errors import HarnessError
 from ..changes.needs.assessment import Assessment, NeedResult, Pair
 from ..changes.needs.catalogue import QUORUM, SSH
 from ..changes.needs.delivery import Health
@@ -16,14 +17,13 @@ from ..changes.needs.running_state import unusable_interfaces
 from ..changes.needs.state import SiteState
 from ..changes.needs.versions import resolve_versions
 from ..changes.planned.folder import planned_site
-from ..errors import HarnessError
 from ..facts.hosts import Interface
 from ..ingest.edited_archives import apply_edits
 from ..ingest.load import Site
 from ..ingest.site_network.hosts import Host
 from ..ingest.site_network.wiring import Card
-from ..site.changes import SiteChange
-from ..site.names import match_device_name
+from ..model.changes import SiteChange
+from ..model.names import match_device_name
 
 _NOT_DIAGNOSED = frozenset({QUORUM, SSH, "api"})
 """Quorum follows from the links, and a healthy cluster may block the management ports on purpose."""

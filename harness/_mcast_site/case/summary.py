@@ -6,13 +6,14 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
+from _mcast.errors import ExitCode
+from _mcast.reporting.summary import Summary
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.incidents.types import Timeline
 from ..diagnosis.ranking import cited_facts, is_strong
 from ..diagnosis.topics.firewall.cited_rules import describe_unreachable_rules
 from ..diagnosis.topics.pacemaker.resource_findings import states_reason
 from ..diagnosis.topics.simulation import ModelFinding
-from ..errors import ExitCode
 from ..facts import ClusterLink, ClusterSeen, Snooping, TotemLogged
 from ..facts.event_kinds import FENCING_EVENTS
 from ..facts.hosts import KnetLink
@@ -21,7 +22,6 @@ from ..facts.logs import LogEvent
 from ..facts.names import join_names
 from ..facts.snooping import FailedQuerierHook
 from ..health.symptom import Symptom
-from ..reporting.summary import Summary
 from .missing_input.evidence_nodes import probed_owners
 from .presentation.content import CaseFix, CoincidingEvent
 from .reading import Reading

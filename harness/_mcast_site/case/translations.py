@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from _mcast.net.protocols.firewall.rules import UnmodelledEffect
+from _mcast.terminal import replace_unprintable
 from ..changes.planned.description import saved_patches
 from ..changes.planned.files import PlannedFiles
 from ..changes.planned.firewalls import locate_rule
 from ..diagnosis.topics.firewall.cited_rules import cited_rules
 from ..facts.names import join_names
 from ..ingest.load import Site
-from ..net.protocols.firewall.rules import UnmodelledEffect
-from ..site.changes import SiteChange
-from ..site.patches import apply_hunks
-from ..terminal import replace_unprintable
+from ..model.changes import SiteChange
+from ..model.patches import apply_hunks
 from .reading import Reading
 from .recommendation import causes_to_fix
 

@@ -9,22 +9,22 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..analysis.verdicts.model import Status
-from ..analysis.verdicts.verification import verify
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.verification import verify
+from _mcast.engine.runner.folder import SOURCE
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.controls import plan_control
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.html.customer import Advice, Change, Device
+from _mcast.scenario.loader import LoadedFile, LoadedVariant, load
+from _mcast.scenario.model import VariantRole
 from ..emit.hosts import commands_between
 from ..emit.network import DeviceCommands
 from ..emit.steps import ChangeStep
 from ..emit.substitution import fill_placeholders
-from ..engine.runner.folder import SOURCE
-from ..engine.runner.outcome import Outcome
-from ..engine.runner.predict import predict
-from ..errors import ScenarioError
-from ..plan.build import build
-from ..plan.controls import plan_control
-from ..plan.types.model import Plan
-from ..reporting.html.customer import Advice, Change, Device
-from ..scenario.loader import LoadedFile, LoadedVariant, load
-from ..scenario.model import VariantRole
 from ..search.fix.search import apply_changes, find_fixes
 from .change_check.formatting import format_forecast, format_transition
 from .change_check.transition import forecast, is_unicast_cluster, predict_transitions

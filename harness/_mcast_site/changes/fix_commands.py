@@ -5,6 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan, PlanSwitch
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import DataPlane
 from ..emit.hosts import commands_between
 from ..emit.model import ChangeKind
 from ..emit.network import DeviceCommands
@@ -19,15 +25,9 @@ from ..emit.rollout import (
 )
 from ..emit.site_change import site_change, with_tested_commands
 from ..emit.text import format_commands
-from ..engine.batch.coordinator import Batch
-from ..errors import HarnessError
-from ..plan.build import build
-from ..plan.types.model import Plan, PlanSwitch
-from ..scenario.loader import LoadedVariant
-from ..scenario.profiles import DataPlane
+from ..model.changes import ManualEdit, SiteChange
 from ..search.fix.candidates import CandidateChange, Change
 from ..search.fix.search import Fix, SearchResult, apply_changes, is_healthy
-from ..site.changes import ManualEdit, SiteChange
 from .change_check.formatting import describe_loss, format_forecast, format_transition
 from .change_check.transition import (
     Precaution,

@@ -14,8 +14,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import multicast_harness
-from ..errors import write_error
-from ..files import replacing
+from _mcast.errors import write_error
+from _mcast.files import replacing
 from .items import Item
 
 WRITING = threading.Lock()

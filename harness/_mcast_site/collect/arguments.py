@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NoReturn
 
-from ..errors import ArgumentError
-from ..platform_names import resolve_platform
+from _mcast.errors import ArgumentError
+from _mcast.platform_names import resolve_platform
 from .switches import SWITCHES
 
 DEFAULT_TIMEOUT_S = 300.0

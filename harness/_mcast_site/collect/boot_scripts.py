@@ -10,9 +10,9 @@ import glob
 import re
 from collections.abc import Iterable
 
-from ..site.scripts.boot_files import SCRIPT_PATH, list_commands
-from ..site.scripts.kernel_commands import KernelCommand, Subject, Verb
-from ..site.scripts.startup_lines import parse_startup_file
+from ..model.scripts.boot_files import SCRIPT_PATH, list_commands
+from ..model.scripts.kernel_commands import KernelCommand, Subject, Verb
+from ..model.scripts.startup_lines import parse_startup_file
 from .items import Ask, Item, read_request
 
 BOOT_SCRIPTS = "state/boot-scripts.txt"

@@ -13,9 +13,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..errors import ExitCode, HarnessError, HostError, write_error
-from ..net.sockets.platform import require_linux
-from ..text import abbreviate
+from _mcast.errors import ExitCode, HarnessError, HostError, write_error
+from _mcast.net.sockets.platform import require_linux
+from _mcast.text import abbreviate
 from . import agent, state
 from .archive import WRITING, Collection, write_archive
 from .arguments import DEFAULT_TIMEOUT_S, parse_arguments

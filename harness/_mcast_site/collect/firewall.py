@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..secrets import redact_rules
+from _mcast.secrets import redact_rules
 from .items import Ask, Item, ListingCommand, run_commands
 from .node import Node
 

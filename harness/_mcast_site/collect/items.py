@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..secrets import redact_output
+from _mcast.secrets import redact_output
 from .commands import LISTINGS
 
 Message = dict[str, Any]

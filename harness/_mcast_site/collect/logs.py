@@ -13,7 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from ..secrets import redact_journal, redact_log
+from _mcast.secrets import redact_journal, redact_log
 from .items import Ask, Item, ListingCommand, Message, Scrubber, request, run_commands, summarise
 from .node import Node
 from .windows import FAILURE, Window, choose_windows, timestamp_pattern

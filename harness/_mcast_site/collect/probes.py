@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from functools import cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_interface
 
-from ..site.cluster import MAX_LINKS
+from _mcast.config.cluster import MAX_LINKS
 from .items import MAX_OUTPUT_BYTES, TIMEOUT_S, Ask, Item, Message, request, summarise
 from .node import Node
 
@@ -27,7 +27,7 @@ import base64, os, sys
 with open(os.memfd_create("mcast-tools"), "wb", closefd=False) as file:
     file.write(base64.b64decode(sys.stdin.read()))
     sys.path.insert(0, "/proc/self/fd/%d" % file.fileno())
-from multicast_harness._internal.probes.__main__ import main
+from _mcast_site.probes.__main__ import main
 sys.exit(main())
 """
 """Runs the tools file from memory, so that nothing is written to the node's disk."""

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ..secrets import FILE_FORMATS, redact_links, redact_settings
-from ..site.linux_commands import sysctl_key
+from _mcast.config.linux_commands import sysctl_key
+from _mcast.secrets import FILE_FORMATS, redact_links, redact_settings
 from .commands import CLUSTER_LISTINGS, LISTINGS, NETWORK_LISTINGS
 from .items import (
     Ask,

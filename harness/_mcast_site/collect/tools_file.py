@@ -31,7 +31,7 @@ if sys.version_info < (3, 11):  # this check must parse in old versions of Pytho
     sys.stderr.write("%s needs Python 3.11 or newer; found %s\\n" % (sys.argv[0], sys.version.split()[0]))
     sys.exit(6)
 
-from multicast_harness._internal.probes.__main__ import main
+from _mcast_site.probes.__main__ import main
 
 sys.exit(main())
 """

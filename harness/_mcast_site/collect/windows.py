@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 
-from ..site import corosync_messages as messages
+from _mcast.config import corosync_messages as messages
 
 FAILURE = re.compile(
     rf"{messages.LINK_DOWN.pattern}|{messages.TOKEN_LOST.pattern}|{messages.RECEIVE_FAILED.pattern}"

@@ -10,19 +10,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
 
+from _mcast.secrets import redact
 from ..facts import ClusterSeen, TotemSettings
 from ..facts.ports import switch_tables
 from ..facts.traffic import LldpNeighbour
-from ..secrets import redact
-from ..site.cabling import Cabling, Candidate, most_certain
-from ..site.cards.placement import CardPorts, HostRequest, SubnetPlaces, place_cards
-from ..site.descriptions import SPARE, Certainty
-from ..site.devices import Port
-from ..site.hosts import HostInterface
-from ..site.names import match_device_name
-from ..site.neighbours import DiscoveredNeighbour, discover_links
-from ..site.port_index import member_vlans, untagged_vlan
-from ..site.port_selection import PortRequest
+from ..model.cabling import Cabling, Candidate, most_certain
+from ..model.cards.placement import CardPorts, HostRequest, SubnetPlaces, place_cards
+from ..model.descriptions import SPARE, Certainty
+from ..model.devices import Port
+from ..model.hosts import HostInterface
+from ..model.names import match_device_name
+from ..model.neighbours import DiscoveredNeighbour, discover_links
+from ..model.port_index import member_vlans, untagged_vlan
+from ..model.port_selection import PortRequest
 from .fact_index import FactIndex
 from .incidents.current_state import latest_status
 from .topics.hosts.host_paths import ClusterPath, ConnectionHealth, cluster_paths

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
+from _mcast.config.cluster import MAX_LINKS
+from _mcast.config.corosync_keys import NETWORK_SECTIONS, Key, Trait, find_key, split_key
+from _mcast.net.protocols.totem.group import group_of
 from ..facts import Place
 from ..facts.canonical import canonical_address
 from ..facts.hosts import CorosyncSettings
 from ..facts.traffic import COROSYNC_PORT
-from ..net.protocols.totem.group import group_of
-from ..site.cluster import MAX_LINKS
-from ..site.corosync_keys import NETWORK_SECTIONS, Key, Trait, find_key, split_key
 
 NOT_SET = "not set"
 _FIRST_KNET_VERSION = 3

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar, cast
 
+from _mcast.net.protocols.probes.cast import AnswerCast
 from ..facts import (
     ClusterLink,
     ClusterSeen,
@@ -42,7 +43,6 @@ from ..facts.patterns import (
     LossShape,
     classify_loss,
 )
-from ..net.protocols.probes.cast import AnswerCast
 from .cluster_location import cluster_host_addresses, cluster_vlans, network_of
 from .incidents.current_state import lacks_nodes, latest_status
 from .incidents.inputs import find_timeline

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TypedDict, Unpack
 
+from _mcast.text import describe_paths
 from ..facts import Fact
 from ..facts.names import join_names
-from ..text import describe_paths
 from .cause_types import FaultSite
 from .fact_index import ProbePair
 

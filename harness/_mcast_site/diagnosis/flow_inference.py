@@ -14,7 +14,7 @@ from ..facts.flows import FlowSpecified, MembershipList, MulticastRoute
 from ..facts.host_multicast import GroupCaptured
 from ..facts.hosts import UdpSocket
 from ..facts.traffic import VrrpInUse
-from ..site.flows import Flow, FlowOrigin
+from ..model.flows import Flow, FlowOrigin
 
 WILDCARDS = frozenset({"*", "0.0.0.0", "::"})  # noqa: S104  not a bind address
 LINK_LOCAL = re.compile(r"224\.0\.0\.|ff.[12]:")

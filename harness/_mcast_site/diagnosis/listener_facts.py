@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening.queriers import QUERY_INTERVAL_S
+from _mcast.net.protocols.listening.summary import ListenerSummary, NetworkSummary
 from ..facts import Fact, Family, GroupFlooded, NoQuerier, QuerierSeen
 from ..facts.host_multicast import GroupCaptured
-from ..net.protocols.dialect import Dialect
-from ..net.protocols.listening.queriers import QUERY_INTERVAL_S
-from ..net.protocols.listening.summary import ListenerSummary, NetworkSummary
 
 _FAMILIES = {Dialect.IGMP: Family.IGMP, Dialect.MLD: Family.MLD}
 

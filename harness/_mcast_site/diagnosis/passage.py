@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.outcomes import Extent
 from ..facts import Fact, HostAddress, KernelSetting
 from ..facts.firewall import FirewallRules
 from ..facts.flows import MembershipList, MulticastRoute
 from ..facts.hosts import RouteTable
-from ..net.protocols.firewall.conditions import Field
-from ..net.protocols.firewall.outcomes import Extent
-from ..site.flows import Flow, FlowOrigin
+from ..model.flows import Flow, FlowOrigin
 from .fact_index import FactIndex
 from .graded_findings import Graded
 from .rule_types import Weight

@@ -12,7 +12,7 @@ from ..facts.event_kinds import VRRP_EVENTS
 from ..facts.hosts import Interface
 from ..facts.logs import LogEvent, NodeLog, VrrpMasters
 from ..facts.traffic import VrrpInUse
-from ..site.hosts import is_for_guests
+from ..model.hosts import is_for_guests
 from .cause_types import Cause
 from .causes import CAUSES_BY_KEY
 from .fact_index import FactIndex

@@ -37,7 +37,7 @@ from ..facts.traffic import (
     UnicastCaptured,
     VrrpInUse,
 )
-from ..site.flows import Flow
+from ..model.flows import Flow
 from .flow_inference import FlowInference
 
 _F = TypeVar("_F")

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from ..scenario.profiles import Profile
+from _mcast.scenario.profiles import Profile
 from .settings import ScenarioSetting, Settings, Value
 from .substitution import ANY_ADDRESS
 

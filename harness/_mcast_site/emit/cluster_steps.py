@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ..plan.types.model import Plan
-from ..plan.workloads.corosync import PlanCorosync
-from ..site.cluster import KnetLink, Transport
+from _mcast.config.cluster import KnetLink, Transport
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
 from . import data
 from .model import ChangeKind
 from .steps import ChangeStep, build_step

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ..scenario.sections.switches import Switch
-from ..site.changes import SettingKey
-from ..site.port_flags import PORT_FLAGS
+from _mcast.scenario.sections.switches import Switch
+from ..model.changes import SettingKey
+from ..model.port_flags import PORT_FLAGS
 from .changes import DEFAULT_MTU
 from .settings import settings_of
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 
-from ..errors import Problem, ScenarioError
-from ..scenario.profiles import is_file, renamed
-from ..scenario.profiles.kernels import RENAMED_PROFILES
-from ..scenario.source import read
+from _mcast.errors import Problem, ScenarioError
+from _mcast.scenario.profiles import is_file, renamed
+from _mcast.scenario.profiles.kernels import RENAMED_PROFILES
+from _mcast.scenario.source import read
 from .model import ChangeKind, Platform, Procedure, SwitchEffect
 from .validation import validate
 

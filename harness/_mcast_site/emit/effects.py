@@ -10,7 +10,7 @@ from ..ingest.configs.base.classify import rule_for
 from ..ingest.configs.base.line_coverage import Clause
 from ..ingest.configs.base.setting_effects.links import LINK_SETTINGS, SPANNING_TREE_SETTINGS
 from ..ingest.configs.read import PLATFORMS, Configuration
-from ..site.devices import Device
+from ..model.devices import Device
 from . import data
 from .ios_releases import major_release
 from .model import Platform, SwitchEffect

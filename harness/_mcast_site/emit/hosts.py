@@ -7,16 +7,16 @@ import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from ..net.protocols.firewall.names import PROTOCOLS
-from ..net.protocols.firewall.nft_statements import NftStatement, join_tokens, statements
-from ..plan.types.model import Plan
-from ..scenario.model import Scenario
-from ..scenario.profiles import Profile
-from ..scenario.sections.bonds import Bond
-from ..scenario.sections.firewall import Firewall
-from ..scenario.sections.network import Network, Nodes
-from ..scenario.sections.tools import CorosyncUse
-from ..site.openings import MANAGED_TABLES, TRANSLATED_ZONES, Opening, firewalld_commands, nft_arguments
+from _mcast.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.nft_statements import NftStatement, join_tokens, statements
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.sections.bonds import Bond
+from _mcast.scenario.sections.firewall import Firewall
+from _mcast.scenario.sections.network import Network, Nodes
+from _mcast.scenario.sections.tools import CorosyncUse
+from ..model.openings import MANAGED_TABLES, TRANSLATED_ZONES, Opening, firewalld_commands, nft_arguments
 from . import data
 from .cluster_steps import cluster_steps, fence_delay_steps
 from .model import ChangeKind

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from ..site.devices import Device
+from ..model.devices import Device
 
 _FIRST_UNIFIED_RELEASE = 16
 

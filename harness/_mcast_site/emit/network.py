@@ -10,10 +10,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Network
 
-from ..scenario.profiles import Profile, load
-from ..scenario.sections.network import Link, Network
-from ..scenario.sections.switches import Switch
-from ..site.changes import SettingKey
+from _mcast.scenario.profiles import Profile, load
+from _mcast.scenario.sections.network import Link, Network
+from _mcast.scenario.sections.switches import Switch
+from ..model.changes import SettingKey
 from . import data
 from .changes import Defaults, is_verified_default, profile_defaults
 from .comparison import changed_values, comparable_settings

@@ -10,13 +10,13 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from ..net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
-from ..net.wire.ipv4 import ANY_ADDRESS
-from ..scenario.sections.port_filters import AclEntry
-from ..scenario.sections.switch_ports import SwitchPort
-from ..scenario.sections.switch_tree import SwitchTree
-from ..scenario.sections.switches import Switch
-from ..site.port_flags import enabled_flags
+from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
+from _mcast.scenario.sections.port_filters import AclEntry
+from _mcast.scenario.sections.switch_ports import SwitchPort
+from _mcast.scenario.sections.switch_tree import SwitchTree
+from _mcast.scenario.sections.switches import Switch
+from ..model.port_flags import enabled_flags
 from .model import ChangeKind, Platform
 from .steps import ChangeStep, Steps, build_step
 from .substitution import TemplateValues, is_safe_acl_name, is_safe_name, quote_name

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..scenario.sections.network import Link, Network
-from ..scenario.sections.switches import Switch
+from _mcast.scenario.sections.network import Link, Network
+from _mcast.scenario.sections.switches import Switch
 from .settings import Settings
 
 

@@ -13,10 +13,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from ..net.protocols.dialect import Dialect
-from ..plan.types.model import Plan, PlanSwitch
-from ..scenario.profiles import DataPlane
-from ..text import abbreviate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.model import Plan, PlanSwitch
+from _mcast.scenario.profiles import DataPlane
+from _mcast.text import abbreviate
 from . import data
 from .model import ChangeKind
 from .network import DeviceCommands

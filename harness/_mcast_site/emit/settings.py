@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from ..scenario.sections.queriers import MldQuerier, Querier
-from ..scenario.sections.switches import MldSettings, Switch, SwitchSettings
-from ..scenario.storm_control import EVERY_PORT
+from _mcast.scenario.sections.queriers import MldQuerier, Querier
+from _mcast.scenario.sections.switches import MldSettings, Switch, SwitchSettings
+from _mcast.scenario.storm_control import EVERY_PORT
 
 Value = bool | int | float | str
 _IGNORED_KEYS = frozenset(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from ..site.changes import CommandStatus, HostCommands, ManualEdit, SiteChange, SiteEdit, SwitchCommands
+from ..model.changes import CommandStatus, HostCommands, ManualEdit, SiteChange, SiteEdit, SwitchCommands
 from . import data
 from .model import ChangeKind
 from .network import DeviceCommands

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 
-from ..terminal import wrap_lines
+from _mcast.terminal import wrap_lines
 from .model import ChangeKind
 from .network import DeviceCommands
 from .steps import ChangeStep

@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ..ingest.configs.read import Configuration
-from ..site.changes import SettingKey
-from ..site.devices import Port, vlan_subject
+from ..model.changes import SettingKey
+from ..model.devices import Port, vlan_subject
 from .comparison import ALLOWED, UNTAGGED_VLAN
 
 _DISABLED = ((r" disabled=yes", ""), (r"^(\s*)shutdown", r"\1no shutdown"), (r"^(\s*)disable\b", r"\1enable"))

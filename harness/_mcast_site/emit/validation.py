@@ -8,9 +8,9 @@ from dataclasses import fields
 from pydantic import TypeAdapter, ValidationError
 from pydantic_core import ErrorDetails
 
-from ..errors import Problem, ScenarioError
-from ..scenario.source import Node, closest, find, to_data
-from ..scenario.source.node import FilePosition, path_of
+from _mcast.errors import Problem, ScenarioError
+from _mcast.scenario.source import Node, closest, find, to_data
+from _mcast.scenario.source.node import FilePosition, path_of
 from .model import ChangeKind, Platform, Procedure, StateCheck, SwitchEffect
 from .substitution import GENERAL_FIELDS, template_fields
 

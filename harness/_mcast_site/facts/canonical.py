@@ -12,7 +12,7 @@ from functools import cache, lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, TypeVar
 
-from ..net.addresses import try_parse
+from _mcast.net.addresses import try_parse
 
 _T = TypeVar("_T")
 

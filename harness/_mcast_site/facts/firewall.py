@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from ..site.firewall import ListedRule, Listing
+from ..model.firewall import ListedRule, Listing
 from . import DescribedFact
 from .canonical import parse_ip_address
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from ..site.flows import Flow
+from ..model.flows import Flow
 from .observation import DescribedFact
 
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from ..site.flows import Flow
-from ..text import count
+from _mcast.text import count
+from ..model.flows import Flow
 from .observation import DescribedFact
 
 

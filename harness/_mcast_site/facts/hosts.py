@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import ClassVar
 
-from ..site.hosts import HostInterface
+from ..model.hosts import HostInterface
 from . import DescribedFact
 
 CAPACITY_SETTINGS = ("rmem_default", "rmem_max", "nf_conntrack_count", "nf_conntrack_max")

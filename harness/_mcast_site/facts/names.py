@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from .. import text
+from _mcast import text
 
 MAX_NAMES = 4
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar, assert_never
 
-from ..net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.cast import AnswerCast
 from .observation import DescribedFact
 
 NEGLIGIBLE_LOSS = 0.01

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
-from ..site.devices import Device, Port
+from ..model.devices import Device, Port
 from . import DescribedFact, DescribedPort, DescribedPorts, Fact, Place
 
 

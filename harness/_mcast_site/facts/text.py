@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..text import join_names
+from _mcast.text import join_names
 
 _MAX_NAMES = 4
 _MINUTES_FROM_S = 120

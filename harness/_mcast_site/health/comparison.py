@@ -12,7 +12,7 @@ from enum import StrEnum
 from itertools import combinations
 from typing import NamedTuple
 
-from ..analysis.verdicts.phrases import listed
+from _mcast.analysis.verdicts.phrases import listed
 from ..diagnosis.topics.hosts.link_directions import Delivery
 from .symptom import Symptom, View
 

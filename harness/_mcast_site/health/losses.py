@@ -6,8 +6,8 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from itertools import combinations, permutations
 
-from ..analysis.verdicts.phrases import listed
-from ..text import describe_paths
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.text import describe_paths
 from .comparison import GROUP, Aspect, Property, is_roughly_equal
 
 Pairs = frozenset[tuple[str, str]]

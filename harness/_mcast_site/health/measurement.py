@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import product
 
-from ..analysis.observations.history import History
-from ..analysis.verdicts.availability import Availability
-from ..analysis.verdicts.redundancy import DownLink, down_links, has_link_records, without_device_vote
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.availability import Availability
+from _mcast.analysis.verdicts.redundancy import DownLink, down_links, has_link_records, without_device_vote
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..diagnosis.topics.hosts.link_directions import Delivery
-from ..plan.workloads.corosync import PlanCorosync
 from .comparison import DEVICE, PROGRESS, RING, Aspect, HealthPattern, Property, pattern_of, view_properties
 from .losses import Losses
 from .symptom import Symptom, View

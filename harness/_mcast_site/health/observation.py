@@ -6,7 +6,7 @@ import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from ..analysis.verdicts.redundancy import DownLink
+from _mcast.analysis.verdicts.redundancy import DownLink
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.incidents.current_state import (
     collection_time,

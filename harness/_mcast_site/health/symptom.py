@@ -6,10 +6,10 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import combinations
 
-from ..analysis.verdicts.phrases import listed
-from ..analysis.verdicts.redundancy import DownLink, describe_down_links
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.analysis.verdicts.redundancy import DownLink, describe_down_links
+from _mcast.text import describe_paths
 from ..diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from ..text import describe_paths
 
 _MAX_GROUPS = 4
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from ..site.host_settings.tools import Tool
+from ..model.host_settings.tools import Tool
 from .bundles import Member
 from .bundles.service_files import all_files, etc_path
 from .configs.read import Configuration

@@ -10,11 +10,11 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from ..net.protocols.firewall.rules import RuleAction
-from ..plan.types.devices import FirewallCommand
-from ..site.firewall import Table
-from ..site.scripts.startup_lines import is_sysctl_file
-from ..site.ufw_files import UFW_FILES, listing_after_reload
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast.plan.types.devices import FirewallCommand
+from ..model.firewall import Table
+from ..model.scripts.startup_lines import is_sysctl_file
+from ..model.ufw_files import UFW_FILES, listing_after_reload
 from .bundles import InputFileError, Member
 from .bundles.service_files import all_files, firewalld_item, is_proxmox_file
 from .draft.firewall.rule_texts import listing_of

@@ -10,17 +10,17 @@ from enum import Enum, auto
 from functools import cached_property
 from pathlib import Path
 
-from ..assumptions import Assumption, AssumptionCode
-from ..errors import HarnessError, ScenarioError
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.net.wire.malformed import Malformed
+from _mcast.scenario.cluster_config.read import read as read_cluster
+from _mcast.scenario.source.decoding import decode
+from _mcast.scenario.source.reader import MAX_DEPTH
+from _mcast.secrets import redact
 from ..facts import Place
 from ..facts.gaps import Gap, GapKind
-from ..net.wire.malformed import Malformed
-from ..scenario.cluster_config.read import read as read_cluster
-from ..scenario.source.decoding import decode
-from ..scenario.source.reader import MAX_DEPTH
-from ..secrets import redact
-from ..site.cluster import ClusterConfig
-from ..site.devices import Device
+from ..model.devices import Device
 from .bundles import STDIN, InputFileError, Member, MemberKind
 from .bundles.file_sets import NetworkFiles
 from .bundles.limits import MAX_CONFIGURATION_BYTES
@@ -459,9 +459,9 @@ def is_long_log(member: Member) -> bool:
 
 def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> ParsedOutput:
     """Analyse a capture as ``mcast listen --read`` does. The section's range counts frames, not lines."""
+    from _mcast.net.protocols.listening.listener import Listener  # noqa: PLC0415  rarely needed
+    from _mcast.net.wire import pcap  # noqa: PLC0415
     from ..diagnosis.listener_facts import facts_from_summary  # noqa: PLC0415
-    from ..net.protocols.listening.listener import Listener  # noqa: PLC0415  rarely needed
-    from ..net.wire import pcap  # noqa: PLC0415
 
     listener, count, began_s, last_s = Listener(), 0, 0.0, 0.0
     with member.open() as stream:

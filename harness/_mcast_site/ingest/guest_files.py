@@ -8,7 +8,7 @@ from ipaddress import IPv4Interface, IPv6Interface
 from itertools import takewhile
 from typing import NamedTuple
 
-from ..net.addresses import try_parse
+from _mcast.net.addresses import try_parse
 from .bundles import Inputs, Member
 from .bundles.service_files import typed_name
 from .service_inputs import read_text

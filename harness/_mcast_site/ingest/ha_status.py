@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from ..site.names import match_device_name
+from ..model.names import match_device_name
 from .bundles import Inputs, MemberKind
 from .outputs.hosts.system import HA_MANAGER, HA_SERVICE
 from .service_inputs import read_text

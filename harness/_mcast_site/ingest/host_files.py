@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ..site.etc_hosts import HOSTS_FILE
-from ..site.host_files import HostFile
-from ..site.scripts.kernel_commands import KernelCommand
-from ..site.scripts.startup_lines import SYSCTL_CONF, parse_startup_file
+from _mcast.config.etc_hosts import HOSTS_FILE
+from ..model.host_files import HostFile
+from ..model.scripts.kernel_commands import KernelCommand
+from ..model.scripts.startup_lines import SYSCTL_CONF, parse_startup_file
 from .bundles import Member
 from .bundles.catalogue import has_network_settings
 from .bundles.file_sets import NetworkFiles

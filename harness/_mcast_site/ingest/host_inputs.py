@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..diagnosis.topics.hosts.host_state import HostFacts
 from ..facts import Fact
 from ..facts.hosts import BridgeVlans, Interface

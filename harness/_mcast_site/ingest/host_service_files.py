@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from ..site.host_settings.sysctl_files import has_sysctls, only_tunes, tree_of
-from ..site.scripts.startup_lines import is_sysctl_file
+from ..model.host_settings.sysctl_files import has_sysctls, only_tunes, tree_of
+from ..model.scripts.startup_lines import is_sysctl_file
 from .address_references import address_references, setting_files
 from .bundles import Inputs, Member
 from .bundles.service_files import all_files, etc_path

@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..assumptions import Assumption
-from ..site.names import match_device_name
-from ..site.scripts.startup_lines import SYSCTL_CONF, SYSCTL_LINK
+from _mcast.assumptions import Assumption
+from ..model.names import match_device_name
+from ..model.scripts.startup_lines import SYSCTL_CONF, SYSCTL_LINK
 from ..site_options import NO_FENCING
 from .bundles import Member
 from .bundles.service_files import all_files, etc_path

@@ -11,20 +11,15 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface
 
+from _mcast.config.linux_commands import parse_command
 from ..diagnosis.topics.hosts.host_state import HostFacts
 from ..facts import KernelSetting
 from ..facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
-from ..site.firewall import RuleLine, parse_rule_lines
-from ..site.hosts import BRIDGE_PORT
-from ..site.linux_commands import parse_command
-from ..site.openings import parse_insertion
-from ..site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    Verb,
-    parse_kernel_command,
-)
-from ..site.scripts.startup_lines import StartupLine
+from ..model.firewall import RuleLine, parse_rule_lines
+from ..model.hosts import BRIDGE_PORT
+from ..model.openings import parse_insertion
+from ..model.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_kernel_command
+from ..model.scripts.startup_lines import StartupLine
 from .bundles import InputFileError
 
 LIVE_NETWORK, LIVE_FIREWALL = "/running-network.commands", "/running-firewall.commands"

@@ -15,20 +15,20 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast.scenario import profiles
+from _mcast.scenario.file_names import SUFFIXES
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.topics.hosts.host_paths import stopped_hosts
 from ..facts import Fact
 from ..facts.hosts import BridgeVlans, Interface
 from ..facts.traffic import CorosyncVersion
-from ..scenario import profiles
-from ..scenario.file_names import SUFFIXES
-from ..site.ceph import CephConfig
-from ..site.changes import NO_CONDITIONS, AddressRemoval, FaultConditions
-from ..site.cluster import ClusterConfig
-from ..site.flows import Flow
-from ..site.hosts import VirtualAddress
-from ..site.neighbours import unmatched_cables
+from ..model.ceph import CephConfig
+from ..model.changes import NO_CONDITIONS, AddressRemoval, FaultConditions
+from ..model.flows import Flow
+from ..model.hosts import VirtualAddress
+from ..model.neighbours import unmatched_cables
 from ..site_options import NO_OPTIONS, SiteOptions
 from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind, open_inputs
 from .bundles.file_sets import NetworkFiles

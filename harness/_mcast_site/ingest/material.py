@@ -6,17 +6,17 @@ import re
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.secrets import redact_lines
+from _mcast.terminal import replace_unprintable
 from ..facts import Fact
 from ..facts.firewall import FirewallRules
 from ..facts.flows import FlowSpecified
 from ..facts.gaps import GapKind
 from ..facts.identities import LearnedAddress
 from ..facts.log_context import LogContext
-from ..secrets import redact_lines
-from ..site.firewall import may_drop
-from ..site.flows import Flow
-from ..terminal import replace_unprintable
+from ..model.firewall import may_drop
+from ..model.flows import Flow
 from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind
 from .bundles.service_files import is_proxmox_service_file
 from .file_parser import MAX_OUTPUT_BYTES, FileParser, service_output, unreadable

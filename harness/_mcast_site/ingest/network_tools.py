@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from ..site.host_settings.tools import RECORDED_IFUPDOWN2, Tool
+from ..model.host_settings.tools import RECORDED_IFUPDOWN2, Tool
 from .bundles import InputFileError, Member, MemberKind
 
 _INTERFACES = "/etc/network/interfaces"

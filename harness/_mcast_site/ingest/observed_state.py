@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.terminal import replace_unprintable
 from ..diagnosis import diagnose
 from ..diagnosis.cause_types import Level
 from ..diagnosis.causes import MODELLED_CAUSES
@@ -15,7 +16,6 @@ from ..facts import ClusterLink, ClusterSeen, Fact, TotemSettings
 from ..facts.gaps import Gap, GapKind
 from ..facts.hosts import CorosyncUnreachable, KnetLink, QuorumDevice
 from ..facts.logs import NodeLog
-from ..terminal import replace_unprintable
 from .bundles import STDIN
 from .host_inputs import CLUSTER_FILES
 from .material import LineKey, Material

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from .bundles import InputFileError, Inputs, Member, MemberKind
 from .bundles.catalogue import file_kind, has_network_settings
 from .bundles.content import from_bytes

@@ -6,11 +6,11 @@ import re
 from codecs import BOM_UTF8
 from collections.abc import Iterator
 
-from ..net.protocols.firewall.conditions import Field, NameCondition, simple_conditions
-from ..net.protocols.firewall.rules import FirewallRule
-from ..site.firewall import IP_TOOLS, ListedRule, Listing
-from ..site.rule_files import RuleFile
-from ..site.scripts.shell_lines import is_shell_script
+from _mcast.config.rule_files import RuleFile
+from _mcast.net.protocols.firewall.conditions import Field, NameCondition, simple_conditions
+from _mcast.net.protocols.firewall.rules import FirewallRule
+from ..model.firewall import IP_TOOLS, ListedRule, Listing
+from ..model.scripts.shell_lines import is_shell_script
 from .file_parser import InputFile
 from .outputs.base.text import parse_prompt
 

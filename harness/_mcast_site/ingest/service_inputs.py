@@ -7,13 +7,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_address
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..facts.traffic import VrrpInUse
-from ..site.ceph import CephConfig
-from ..site.devices import Device
-from ..site.firewall import IP_TOOLS, Table
-from ..site.hosts import VirtualAddress
-from ..site.names import match_device_name, source_device
+from ..model.ceph import CephConfig
+from ..model.devices import Device
+from ..model.firewall import IP_TOOLS, Table
+from ..model.hosts import VirtualAddress
+from ..model.names import match_device_name, source_device
 from .bundles import InputFileError, Inputs, Member
 from .bundles.service_files import all_files, firewalld_item, is_ceph_file, typed_name
 from .configs.linux.ceph import parse_ceph

@@ -9,8 +9,8 @@ from contextlib import suppress
 from ipaddress import IPv4Network, IPv6Network
 from typing import NamedTuple
 
-from ..net.addresses import parse_network
-from ..site.ceph import DAEMON_PORTS, MONITOR_PORTS
+from _mcast.net.addresses import parse_network
+from ..model.ceph import DAEMON_PORTS, MONITOR_PORTS
 from .address_references import setting_files
 from .bundles import Inputs, Member
 from .bundles.service_files import typed_name

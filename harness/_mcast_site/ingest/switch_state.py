@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ..assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..facts import Fact
 from ..facts.switch_state import SystemMtu
-from ..site.devices import STANDARD_MTU
+from ..model.devices import STANDARD_MTU
 from .configs.read import Configuration
 from .file_parser import InputFile
 

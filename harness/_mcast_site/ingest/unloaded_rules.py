@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ..assumptions import AssumptionCode
-from ..site.scripts.boot_files import SCRIPT_PATH, is_executed
-from ..site.scripts.boot_software import without_comments
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.boot_software import without_comments
+from ..model.scripts.boot_files import SCRIPT_PATH, is_executed
 from .bundles import Inputs, Member, Unread
 from .bundles.catalogue import file_kind
 from .bundles.trees import TreePath

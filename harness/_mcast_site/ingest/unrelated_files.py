@@ -10,8 +10,8 @@ import re
 from collections.abc import Collection
 from dataclasses import replace
 
-from ..site.scripts.boot_files import is_executed
-from ..site.scripts.boot_software import without_comments
+from _mcast.config.boot_software import without_comments
+from ..model.scripts.boot_files import is_executed
 from .bundles import Inputs, Member, Unread
 from .bundles.catalogue import file_kind, has_network_settings, is_secret
 from .bundles.etc_files import affects_network, belongs_to_network_software, holds_settings

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..net.protocols.firewall.rules import FirewallRule
-from ..site.firewall import Table
-from ..site.openings import Manager
+from _mcast.net.protocols.firewall.rules import FirewallRule
+from ..model.firewall import Table
+from ..model.openings import Manager
 
 _DAEMONS = (Manager.DOCKER, Manager.KUBERNETES, Manager.LIBVIRT, Manager.FAIL2BAN)
 

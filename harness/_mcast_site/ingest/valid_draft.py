@@ -11,15 +11,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal
 
-from ..assumptions import Assumption, AssumptionCode
-from ..engine.netns.network import device_limits
-from ..engine.runner import backends
-from ..engine.runner.limit_locations import problem
-from ..errors import ArgumentError, Problem, ScenarioError
-from ..plan.build import build_all
-from ..scenario.source import Data
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.netns.network import device_limits
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.limit_locations import problem
+from _mcast.errors import ArgumentError, Problem, ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.scenario.source import Data
+from _mcast.testing.trial import fencing_section
 from ..site_options import NO_FENCING
-from ..testing.trial import fencing_section
 from .configs.read import Configuration
 from .draft import network
 from .draft.measured_profiles import MeasuredSwitch, with_measured_profiles

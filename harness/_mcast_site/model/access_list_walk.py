@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from ..net.protocols.firewall.conditions import Field, RangeCondition
-from ..net.protocols.firewall.packet_sets import PacketSets
-from ..net.protocols.firewall.rules import Chain, FirewallRule, RuleAction
-from ..net.protocols.firewall.set_matching import Matcher
-from ..net.protocols.firewall.set_walk import SetWalk, changed_packets
+from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
+from _mcast.net.protocols.firewall.packet_sets import PacketSets
+from _mcast.net.protocols.firewall.rules import Chain, FirewallRule, RuleAction
+from _mcast.net.protocols.firewall.set_matching import Matcher
+from _mcast.net.protocols.firewall.set_walk import SetWalk, changed_packets
 
 _Entries = Sequence[tuple[tuple[RangeCondition, ...], bool]]
 _Ranges = Mapping[Field, tuple[int, int]]

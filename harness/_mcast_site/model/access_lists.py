@@ -13,10 +13,10 @@ from ipaddress import IPv4Address, IPv4Network, collapse_addresses, summarize_ad
 from itertools import compress, pairwise
 from typing import NamedTuple
 
-from ..net.protocols.firewall.conditions import Field, RangeCondition
-from ..net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS, TooComplexError
-from ..net.wire.ipv4 import ANY_ADDRESS
-from .acl_conditions import Range, address_range, match_conditions
+from _mcast.config.acl_conditions import Range, address_range, match_conditions
+from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
+from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS, TooComplexError
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
 from .devices import AclEntry
 
 MULTICAST = IPv4Network("224.0.0.0/4")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network
 
-from ..assumptions import Assumption
-from ..net.wire.membership import Address
+from _mcast.assumptions import Assumption
+from _mcast.net.wire.membership import Address
 
 Network = IPv4Network | IPv6Network
 MONITOR_PORTS = (3300, 6789)

@@ -11,7 +11,7 @@ import re
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum, auto
 
-from .cluster import ClusterConfig
+from _mcast.config.cluster import ClusterConfig
 from .host_settings.tools import Tooling
 from .hosts import HostInterface, HostNetwork, HostRoute
 from .scripts.kernel_commands import KernelCommand

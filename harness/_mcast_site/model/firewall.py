@@ -9,13 +9,14 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
 
-from ..net.protocols.firewall.conditions import Field, RangeCondition, UnknownMatch, simple_conditions
-from ..net.protocols.firewall.iptables import FAMILIES
-from ..net.protocols.firewall.nft_rules import read_rule
-from ..net.protocols.firewall.nft_sets import NamedSet
-from ..net.protocols.firewall.nft_statements import NftStatement, statements
-from ..net.protocols.firewall.pasted import iptables_tables, nft_tables
-from ..net.protocols.firewall.rules import (
+from _mcast.config.rule_files import count_open_braces
+from _mcast.net.protocols.firewall.conditions import Field, RangeCondition, UnknownMatch, simple_conditions
+from _mcast.net.protocols.firewall.iptables import FAMILIES
+from _mcast.net.protocols.firewall.nft_rules import read_rule
+from _mcast.net.protocols.firewall.nft_sets import NamedSet
+from _mcast.net.protocols.firewall.nft_statements import NftStatement, statements
+from _mcast.net.protocols.firewall.pasted import iptables_tables, nft_tables
+from _mcast.net.protocols.firewall.rules import (
     Chain,
     FirewallRule,
     RuleAction,
@@ -23,7 +24,6 @@ from ..net.protocols.firewall.rules import (
     UnmodelledEffect,
     UnsupportedRuleError,
 )
-from .rule_files import count_open_braces
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""

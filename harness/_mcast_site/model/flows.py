@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from ipaddress import ip_address
 
-from ..errors import ArgumentError
+from _mcast.errors import ArgumentError
 
 SYNTAX = "GROUP:PORT[,ttl=N][,from=HOST][,to=HOST][,interface=NAME]"
 _DESTINATION = re.compile(r"(?:\[(?P<ipv6>[^\]%]+)\]|(?P<ipv4>[^:\[\]]+)):(?P<port>[^:]*)")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
-from .etc_hosts import HOSTS_FILE
+from _mcast.config.etc_hosts import HOSTS_FILE
 from .firewall import Table
 from .scripts.kernel_commands import KernelCommand
 from .scripts.startup_lines import StartupLine, boot_order, parse_startup_file

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 
-from ..secrets import redact
+from _mcast.secrets import redact
 from .devices import Device, Port
 
 _NOT_IN_NAMES = re.compile(r"[^A-Za-z0-9.-]+")

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from ..assumptions import Assumption, AssumptionCode
-from ..text import count, join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.text import count, join_names
 from .descriptions import Certainty, DeviceNames, is_controller
 from .devices import Device, Port
 from .names import (

@@ -14,8 +14,8 @@ from enum import Enum
 from itertools import product
 from typing import NamedTuple
 
-from ..net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, TCP, UDP, VRRP
-from .linux_commands import HANDLE, LinuxCommand, command
+from _mcast.config.linux_commands import HANDLE, LinuxCommand, command
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, TCP, UDP, VRRP
 
 ALL_GROUPS = {4: "224.0.0.0/4", 6: "ff00::/8"}
 SAFE_NAME = re.compile(r"\w[\w./-]*")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
+from _mcast.config.link_rules import Segment
 from .devices import Device, Port, RoutedInterface
-from .link_rules import Segment
 from .port_vlans import DEFAULT_VLAN
 from .switchports import switchports
 from .vlan_ranges import MAX_VLAN_ID, vlans

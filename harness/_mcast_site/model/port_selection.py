@@ -7,9 +7,9 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Network, IPv6Network
 from typing import NamedTuple
 
+from _mcast.config.link_rules import is_lacp_mismatch
 from .cabling import Candidate
 from .descriptions import INTERFACE, Certainty, contains_name, link_labels
-from .link_rules import is_lacp_mismatch
 
 _LINK_OF_LABEL = {label: number for number in range(8) for label in link_labels(number)}
 Subnet = IPv4Network | IPv6Network

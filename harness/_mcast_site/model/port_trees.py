@@ -5,14 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from _mcast.config.tree_timers import FORWARD_DELAY_S, MAX_AGE_S, MAX_FORWARD_DELAY_S, port_delay_s
 from .devices import Device, Port
 from .tree_settings import INHERITED, Edge, TreeProtocol, TreeScopeSettings
-from .tree_timers import (
-    FORWARD_DELAY_S,
-    MAX_AGE_S,
-    MAX_FORWARD_DELAY_S,
-    port_delay_s,
-)
 
 USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most the default forward delay"
 

@@ -8,17 +8,17 @@ from __future__ import annotations
 import sys
 from importlib import import_module
 
-from multicast_harness._internal import streams
-from multicast_harness._internal.errors import ExitCode, HostError
+from _mcast import streams
+from _mcast.errors import ExitCode, HostError
 
 TOOLS = {
-    "collect": "multicast_harness._internal.collect.command",
-    "listen": "multicast_harness._internal.probes.listen",
-    "omping": "multicast_harness._internal.probes.omping",
-    "ssmpingd": "multicast_harness._internal.probes.ssmpingd",
-    "ssmping": "multicast_harness._internal.probes.ssmping",
-    "asmping": "multicast_harness._internal.probes.asmping",
-    "mcfirst": "multicast_harness._internal.probes.mcfirst",
+    "collect": "_mcast_site.collect.command",
+    "listen": "_mcast_site.probes.listen",
+    "omping": "_mcast_site.probes.omping",
+    "ssmpingd": "_mcast_site.probes.ssmpingd",
+    "ssmping": "_mcast_site.probes.ssmping",
+    "asmping": "_mcast_site.probes.asmping",
+    "mcfirst": "_mcast_site.probes.mcfirst",
 }
 """Maps each probe tool's name to the module whose ``main`` function runs the tool."""
 

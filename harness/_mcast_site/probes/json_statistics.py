@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..net.protocols.probes.program import PeerStatistics
+from _mcast.net.protocols.probes.program import PeerStatistics
 
 _MS = 1000.0
 

@@ -20,17 +20,17 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NoReturn
 
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening import data, formatting
+from _mcast.net.protocols.listening.events import Event
+from _mcast.net.protocols.listening.listener import ALL_PROTOCOLS, Listener
+from _mcast.net.protocols.listening.summary import ListenerSummary
+from _mcast.net.sockets.interfaces import LocalInterface, interfaces
+from _mcast.net.sockets.platform import require_linux
+from _mcast.net.wire.membership import Address
 from ..diagnosis import Cause, diagnose
 from ..diagnosis.listener_facts import facts_from_summary
-from ..errors import ExitCode, HarnessError
-from ..net.protocols.dialect import Dialect
-from ..net.protocols.listening import data, formatting
-from ..net.protocols.listening.events import Event
-from ..net.protocols.listening.listener import ALL_PROTOCOLS, Listener
-from ..net.protocols.listening.summary import ListenerSummary
-from ..net.sockets.interfaces import LocalInterface, interfaces
-from ..net.sockets.platform import require_linux
-from ..net.wire.membership import Address
 from .listening import CaptureFile, ListenOptions, LiveInterface, Source
 
 DEFAULT_DURATION_S = 130.0

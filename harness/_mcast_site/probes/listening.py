@@ -15,19 +15,19 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol
 
-from ..errors import ExitCode, HarnessError, HostError
-from ..net.protocols.listening import formatting
-from ..net.protocols.listening.events import Event
-from ..net.protocols.listening.listener import Listener
-from ..net.protocols.listening.summary import ListenerSummary, OmittedFrames
-from ..net.sockets.interfaces import LocalInterface, upper_interfaces
-from ..net.sockets.loop import Alarm, Loop
-from ..net.sockets.memberships import memberships
-from ..net.sockets.sniffer import Sniffer
-from ..net.wire import pcap
-from ..net.wire.malformed import Malformed
-from ..net.wire.membership import Address
-from ..streams import ProgressLine
+from _mcast.errors import ExitCode, HarnessError, HostError
+from _mcast.net.protocols.listening import formatting
+from _mcast.net.protocols.listening.events import Event
+from _mcast.net.protocols.listening.listener import Listener
+from _mcast.net.protocols.listening.summary import ListenerSummary, OmittedFrames
+from _mcast.net.sockets.interfaces import LocalInterface, upper_interfaces
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.memberships import memberships
+from _mcast.net.sockets.sniffer import Sniffer
+from _mcast.net.wire import pcap
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Address
+from _mcast.streams import ProgressLine
 
 _MEMBERSHIP_REFRESH_S = 5.0
 

@@ -14,22 +14,16 @@ import sys
 from collections.abc import Sequence
 
 import multicast_harness
-from multicast_harness._internal.net.protocols.probes.omping import Omping
-from multicast_harness._internal.net.protocols.probes.omping_config import OmpingConfig
-from multicast_harness._internal.net.protocols.probes.omping_server import SERVER_INFO
-from multicast_harness._internal.net.protocols.probes.program import Event, OutputLine, PeerStatistics
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.local_addresses import own_addresses
-from multicast_harness._internal.net.sockets.platform import require_linux_for_tool
-from multicast_harness._internal.probes.omping_arguments import (
-    Arguments,
-    UsageError,
-    build_config,
-    parse_arguments,
-    parser,
-)
-from multicast_harness._internal.probes.omping_result import OmpingResult
-from multicast_harness._internal.probes.runner import run, write
+from _mcast.net.protocols.probes.omping import Omping
+from _mcast.net.protocols.probes.omping_config import OmpingConfig
+from _mcast.net.protocols.probes.omping_server import SERVER_INFO
+from _mcast.net.protocols.probes.program import Event, OutputLine, PeerStatistics
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.local_addresses import own_addresses
+from _mcast.net.sockets.platform import require_linux_for_tool
+from _mcast_site.probes.omping_arguments import Arguments, UsageError, build_config, parse_arguments, parser
+from _mcast_site.probes.omping_result import OmpingResult
+from _mcast_site.probes.runner import run, write
 
 _USAGE, _RECEIVE_FAILED = 1, 2
 _SUMMARY_ONLY = 2

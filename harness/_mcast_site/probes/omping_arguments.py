@@ -16,7 +16,7 @@ from enum import Enum
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NoReturn, TypeVar
 
-from ..net.protocols.probes.omping_config import (
+from _mcast.net.protocols.probes.omping_config import (
     DEFAULT_HOPS,
     DEFAULT_PERIOD_S,
     DEFAULT_PORT,
@@ -25,9 +25,9 @@ from ..net.protocols.probes.omping_config import (
     Peer,
     TransportMethod,
 )
-from ..net.sockets.groups import InterfaceSelector
-from ..net.sockets.local_addresses import OwnAddress
-from ..net.wire.membership import Address
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.local_addresses import OwnAddress
+from _mcast.net.wire.membership import Address
 
 _HELP = """Test unicast and multicast connectivity between hosts. Run it on every host with the same
 list of addresses.

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
+from _mcast.net.protocols.probes.program import AnswerReceived, Event, PeerStatistics, RequestSent
+from _mcast.net.wire.membership import Address
 from ..diagnosis import conclusion
 from ..diagnosis.tally import SequenceTracker
 from ..facts import PeerSilent, ProbeFigures
-from ..net.protocols.probes.cast import AnswerCast
-from ..net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
-from ..net.protocols.probes.program import AnswerReceived, Event, PeerStatistics, RequestSent
-from ..net.wire.membership import Address
 from .json_statistics import as_json
 
 _IN_FLIGHT_S = 0.5

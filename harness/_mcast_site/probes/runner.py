@@ -16,10 +16,10 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
-from ..net.protocols.probes.program import ProbeProgram
-from ..net.sockets.driver import Driver, Listener
-from ..net.sockets.groups import InterfaceSelector
-from ..net.sockets.loop import Loop
+from _mcast.net.protocols.probes.program import ProbeProgram
+from _mcast.net.sockets.driver import Driver, Listener
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.loop import Loop
 
 _INTERRUPTS_THAT_KILL = 3
 _INTERRUPTS = (signal.SIGINT, signal.SIGTERM)

@@ -9,10 +9,10 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
-from ..net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
-from ..net.protocols.probes.ssmping_config import DEFAULT_PORT
-from ..net.sockets.groups import InterfaceSelector
-from ..net.wire.membership import Address
+from _mcast.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
+from _mcast.net.protocols.probes.ssmping_config import DEFAULT_PORT
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.wire.membership import Address
 from .json_statistics import as_json
 from .ssmping_arguments import (
     ASMPING,

@@ -15,9 +15,9 @@ from ipaddress import ip_address
 from typing import NoReturn
 
 import multicast_harness
-from ..net.sockets.groups import InterfaceSelector, sockaddr
-from ..net.wire.membership import Address
-from ..net.wire.ssmping import MAX_SIZE, SERVER_VERSION
+from _mcast.net.sockets.groups import InterfaceSelector, sockaddr
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import MAX_SIZE, SERVER_VERSION
 
 EXIT_ERROR = 1
 _FAMILIES = {None: socket.AF_UNSPEC, 4: socket.AF_INET, 6: socket.AF_INET6}

@@ -14,10 +14,10 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from ..net.protocols.probes.kernel_errors import socket_error_lines
-from ..net.protocols.probes.program import Event, OutputLine, PeerStatistics, ProbeProgram
-from ..net.sockets.groups import InterfaceSelector
-from ..net.sockets.platform import require_linux_for_tool
+from _mcast.net.protocols.probes.kernel_errors import socket_error_lines
+from _mcast.net.protocols.probes.program import Event, OutputLine, PeerStatistics, ProbeProgram
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.platform import require_linux_for_tool
 from .runner import run, write
 from .ssmping_arguments import EXIT_ERROR, Arguments, CommandError, CommandSyntax, parse_arguments
 

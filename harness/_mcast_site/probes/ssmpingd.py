@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
-from ..net.sockets.driver import Driver
-from ..net.sockets.groups import InterfaceSelector
-from ..net.sockets.loop import Loop
+from _mcast.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from _mcast.net.sockets.driver import Driver
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.loop import Loop
 from .runner import run_until_finished
 from .ssmping_arguments import SSMPINGD, Arguments
 from .ssmping_output import ToolOutput, report_os_error, run_tool

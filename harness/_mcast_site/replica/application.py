@@ -12,15 +12,15 @@ from itertools import product
 from pathlib import Path as FilePath
 from socket import IPPROTO_TCP
 
-from ..engine.netns.replica.vrrp_states import KeepalivedCheck
-from ..engine.netns.workloads.paths import Path
-from ..errors import ScenarioError
-from ..net.protocols.totem.group import group_of
-from ..net.wire.membership import Address
-from ..scenario.cluster_config.read import read
-from ..scenario.fields import NAME
-from ..site.cluster import ClusterConfig, ClusterNode, Transport
-from ..site.etc_hosts import HOSTS_FILE, parse_hosts
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
+from _mcast.config.etc_hosts import HOSTS_FILE, parse_hosts
+from _mcast.engine.netns.replica.vrrp_states import KeepalivedCheck
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.totem.group import group_of
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.cluster_config.read import read
+from _mcast.scenario.fields import NAME
 from .interface_stacks import owners_of, stack_of
 from .kernel_state.model import HostState
 

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
+from _mcast.net.wire.membership import Address
 from ..ingest.draft.progress import named_switches
 from ..ingest.load import Site
 from ..ingest.site_network.builder import SiteLayout
@@ -14,11 +15,10 @@ from ..ingest.site_network.hosts import BUNDLING, Bundling, Host, PhysicalUplink
 from ..ingest.site_network.queriers import queried_vlans
 from ..ingest.site_network.switches import SiteSwitch
 from ..ingest.site_network.wiring import STAND_IN, Cable, Card, SiteWiring, SwitchLink
-from ..net.wire.membership import Address
-from ..site.descriptions import link_labels
-from ..site.names import match_device_name
-from ..site.port_index import untagged_vlan
-from ..site.port_vlans import DEFAULT_VLAN
+from ..model.descriptions import link_labels
+from ..model.names import match_device_name
+from ..model.port_index import untagged_vlan
+from ..model.port_vlans import DEFAULT_VLAN
 from .application import Application
 from .interface_stacks import adapters_below, adapters_of, guest_tag, owners_of, stack_of, vlan_tag
 from .kernel_state.model import HostState

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 from dataclasses import replace
 
-from ..assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..changes.change_check.blame import Culprit
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.losses import ConnectivityLoss

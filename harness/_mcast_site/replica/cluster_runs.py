@@ -6,13 +6,13 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 
-from ..analysis.observations.history import History
-from ..analysis.observations.model import Record
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.engine.netns.hosts.commands import has_corosync
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.engine.runner.review.clusters import clusters_of
+from _mcast.errors import RuleRejectedError
 from ..diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from ..engine.netns.hosts.commands import has_corosync
-from ..engine.netns.workloads.paths import Path
-from ..engine.runner.review.clusters import clusters_of
-from ..errors import RuleRejectedError
 from ..health.comparison import MULTICAST_ASPECTS, describe_differences
 from ..health.measurement import RunHealth, measure_health
 from ..health.symptom import Symptom

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass
 
-from ..plan.workloads.knet import joining_s
-from ..site.cluster import ClusterConfig, Transport
-from ..site.linux_commands import command
-from ..site.scripts.kernel_commands import Subject, Verb, parse_kernel_command
-from ..testing.scenario_data import BlockList, OneLine
-from ..testing.trial import duration
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.config.linux_commands import command
+from _mcast.plan.workloads.knet import joining_s
+from _mcast.testing.scenario_data import BlockList, OneLine
+from _mcast.testing.trial import duration
+from ..model.scripts.kernel_commands import Subject, Verb, parse_kernel_command
 from .hypotheses import Hypothesis
 from .kernel_state.model import HostChange
 from .lab_corosync import with_image

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Protocol
 
-from ..engine.netns.replica.trial import Observation
-from ..engine.netns.workloads.paths import Path
+from _mcast.engine.netns.replica.trial import Observation
+from _mcast.engine.netns.workloads.paths import Path
 from ..health.symptom import Symptom
 from .cluster_runs import ClusterRuns, FaultRun, FixRun
 from .cluster_scenario import Onset

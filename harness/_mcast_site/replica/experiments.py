@@ -7,9 +7,9 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import combinations, zip_longest
 
-from ..engine.netns.workloads.paths import Path
-from ..site.cluster import Transport
-from ..text import count
+from _mcast.config.cluster import Transport
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.text import count
 from .daemons import Daemon
 from .kernel_state.model import DeviceChange, HostChange, StateClass, Suspect, changes_to
 from .search import smallest_set, without_redundant

@@ -10,13 +10,13 @@ from itertools import chain, permutations
 from math import comb
 from typing import Any
 
-from ..analysis.verdicts.phrases import listed
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.config.linux_commands import command
+from _mcast.net.wire.membership import Address
 from ..diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
 from ..health.comparison import HealthPattern, pattern_of
 from ..health.losses import Losses
 from ..health.symptom import Symptom
-from ..net.wire.membership import Address
-from ..site.linux_commands import command
 from .application import QUORUM_DEVICE_LINK, addresses_on_link
 from .linux_states import Section, format_commands
 from .site_replica import SiteReplica

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..net.wire.membership import Address
-from ..plan.resolve.reachability import breadth_first_search
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.reachability import breadth_first_search
 from .kernel_state.model import HostState, RecordedInterface
 
 

@@ -8,12 +8,12 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ..assumptions import Assumption, AssumptionCode
-from ..engine.runner import backends
-from ..errors import HarnessError, ScenarioError
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.runner import backends
+from _mcast.errors import HarnessError, ScenarioError
 from ..health.symptom import Symptom
 from ..ingest.load import Site
-from ..site.changes import FaultConditions, UnknownNetwork
+from ..model.changes import FaultConditions, UnknownNetwork
 from .application import QUORUM_DEVICE_LINK
 from .budget import DEFAULT_S, Budget, OutOfTimeError
 from .cluster_runs import ClusterRuns, FaultRun

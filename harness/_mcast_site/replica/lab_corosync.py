@@ -7,17 +7,17 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..assumptions import Assumption, AssumptionCode
-from ..engine.images.preparation import prepare
-from ..errors import ImageError
-from ..image_sources import ImageSource, parse_source
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.engine.images.preparation import prepare
+from _mcast.errors import ImageError
+from _mcast.image_sources import ImageSource, parse_source
+from _mcast.net.protocols.knet.config import ping_timers
+from _mcast.scenario.cluster_config.old_versions import has_old_default_token
+from _mcast.text import join_names
 from ..ingest.load import Site
 from ..ingest.outputs.cluster.daemon_state import parse_corosync_release
-from ..net.protocols.knet.config import ping_timers
-from ..scenario.cluster_config.old_versions import has_old_default_token
-from ..site.cluster import ClusterConfig, Transport
 from ..site_options import FLAGS
-from ..text import join_names
 
 _IMAGE_NAME = "site"
 _KNET_MODULES = ("totem.crypto_model", "totem.knet_compression_model", "knet_transport")
@@ -47,7 +47,7 @@ class LabCorosync:
     def _banner(self, on_progress: Callable[[str], None] = lambda _: None) -> str | None:
         """Return the output of ``corosync -v``, or None if this host cannot enter the image."""
         root = None if self.image is None else prepare(self.image, Path(), on_progress).root
-        from ..engine.netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
+        from _mcast.engine.netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
         return corosync_banner(root)
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from ..site.linux_commands import LinuxCommand, command
-from ..testing.scenario_data import BlockList, OneLine, variant_changes
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.testing.scenario_data import BlockList, OneLine, variant_changes
 from .kernel_state.model import HostChange, HostState, changes_to
 from .site_replica import SiteReplica
 

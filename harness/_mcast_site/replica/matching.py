@@ -7,9 +7,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import combinations, permutations
 
-from ..analysis.verdicts.redundancy import DownLink
+from _mcast.analysis.verdicts.redundancy import DownLink
+from _mcast.engine.netns.workloads.paths import Path
 from ..diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from ..engine.netns.workloads.paths import Path
 from ..health.comparison import Aspect, Property
 from ..health.losses import Losses
 from ..health.measurement import RunHealth, run_differences

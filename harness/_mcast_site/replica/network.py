@@ -7,12 +7,12 @@ from copy import deepcopy
 from ipaddress import IPv6Address, ip_network
 from typing import Any
 
-from ..engine.netns.workloads.paths import Path
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.sections.network import Network
+from _mcast.scenario.values import LARGEST_MTU
 from ..ingest.load import Site
 from ..ingest.site_network.wiring import Card
-from ..net.wire.membership import Address
-from ..scenario.sections.network import Network
-from ..scenario.values import LARGEST_MTU
 from .application import QUORUM_DEVICE_LINK, Application
 from .cabling import find_cabling
 from .interface_stacks import adapters_of, owners_of, vlan_tag

@@ -9,11 +9,11 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from ..assumptions import Assumption, AssumptionCode
-from ..net.protocols.firewall.conditions import Field
-from ..net.protocols.firewall.packet import ICMPV6, IGMP
-from ..net.wire.membership import Address
-from ..site.firewall import RuleLine, reaching_hooks
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP
+from _mcast.net.wire.membership import Address
+from ..model.firewall import RuleLine, reaching_hooks
 from .application import Application, addresses_on_link
 from .interface_stacks import owners_of, stack_of
 from .kernel_state.model import HostState, RecordedInterface, Suspect, rules_in_same_table

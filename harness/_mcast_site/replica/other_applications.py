@@ -9,11 +9,11 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Interface, ip_address
 from itertools import permutations
 from typing import NamedTuple
 
-from ..engine.netns.replica.vrrp_states import KeepalivedCheck
-from ..engine.netns.workloads.paths import Path
+from _mcast.engine.netns.replica.vrrp_states import KeepalivedCheck
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.wire.membership import Address
 from ..facts.traffic import VrrpInUse
-from ..net.wire.membership import Address
-from ..site.flows import Flow
+from ..model.flows import Flow
 from .application import Application
 from .kernel_state.model import HostState
 

@@ -9,11 +9,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ..files import write_atomically
-from ..plan.build import build
-from ..plan.types.model import Plan
-from ..scenario.loader import load
-from ..testing.scenario_data import dump_scenario
+from _mcast.files import write_atomically
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
+from _mcast.testing.scenario_data import dump_scenario
 
 SOURCE = "replica"
 """The location label for assumptions about the replica itself."""

@@ -7,10 +7,10 @@ from contextlib import closing
 from dataclasses import replace
 from typing import NamedTuple
 
-from ..errors import HarnessError
-from ..site.firewall import RuleLine, parse_rule_lines
-from ..site.linux_commands import command
-from ..site.scripts.kernel_commands import Subject, parse_kernel_command
+from _mcast.config.linux_commands import command
+from _mcast.errors import HarnessError
+from ..model.firewall import RuleLine, parse_rule_lines
+from ..model.scripts.kernel_commands import Subject, parse_kernel_command
 from .budget import Budget, OutOfTimeError
 from .interface_stacks import owners_of, stack_of
 from .investigation import Investigation

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from itertools import product
 
-from ..net.wire.membership import Address
-from ..site.linux_commands import LinuxCommand, command
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.net.wire.membership import Address
 from .application import Application, addresses_on_link
 from .interface_stacks import adapters_below, owners_of, vlan_tag
 from .kernel_state.model import HostState, RecordedInterface, RestoreStep

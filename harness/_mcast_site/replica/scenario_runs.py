@@ -6,18 +6,18 @@ from collections.abc import Callable, Hashable, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..analysis.observations.history import History
-from ..analysis.observations.model import Record
-from ..analysis.observations.record import read
-from ..analysis.verdicts.model import Status
-from ..engine.kernels import cache as kernel_cache
-from ..engine.runner import backends
-from ..engine.runner.dispatch import Runs
-from ..engine.runner.events import Event
-from ..engine.runner.outcome import Outcome
-from ..engine.runner.request import RunRequest
-from ..engine.runner.retry import describe_disturbance
-from ..errors import HostError, LabError
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.kernels import cache as kernel_cache
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.events import Event
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.retry import describe_disturbance
+from _mcast.errors import HostError, LabError
 from .budget import Budget
 from .plans import plan_of
 from .trial_lab import StalledError

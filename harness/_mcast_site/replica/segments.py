@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from networkx.utils import UnionFind
 
-from ..net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from .application import link_numbers
 from .interface_stacks import adapters_below, adapters_of, owners_of, stack_of, uplinks_of
 from .kernel_state.model import HostState

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import IPv4Network, IPv6Network
 from itertools import permutations
 
-from ..engine.netns.replica.trial import Observation
-from ..engine.netns.workloads.paths import Path
-from ..net.wire.membership import Address
+from _mcast.engine.netns.replica.trial import Observation
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.wire.membership import Address
 from .application import Application
 from .kernel_state.model import HostState
 

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any
 
-from ..assumptions import Assumption, AssumptionCode
-from ..errors import HarnessError
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.linux_commands import command
+from _mcast.errors import HarnessError
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
 from ..ingest.load import Site
-from ..net.wire.membership import Address
-from ..plan.types.model import Plan
-from ..site.linux_commands import command
 from .application import Application
 from .interface_stacks import adapters_below, adapters_of
 from .kernel_state.hosts import RecordedHost, Snapshots

@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection
 from dataclasses import replace
 
-from ..assumptions import AssumptionCode
-from ..net.wire.membership import Address
-from ..scenario.sections.nics import MAX_NICS, NIC_NAME
-from ..site.linux_commands import command
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.linux_commands import command
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.sections.nics import MAX_NICS, NIC_NAME
 from .interface_stacks import adapters_below, adapters_of
 from .kernel_state.model import HostState, RestoreStep
 

@@ -11,7 +11,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from ..assumptions import Assumption
+from _mcast.assumptions import Assumption
+from _mcast.scenario.loader import LoadedVariant, load
+from _mcast.scenario.variant_merging import BASE
+from _mcast.testing.scenario_data import dump_scenario, scenario_sections
 from ..ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
 from ..ingest.draft.text import scenario_text
 from ..ingest.load import Site
@@ -20,10 +23,7 @@ from ..ingest.site_network.builder import SiteNetwork, build_network
 from ..ingest.site_network.hosts import Bundling
 from ..ingest.site_network.wiring import Card
 from ..ingest.valid_draft import valid_draft, with_profiles
-from ..scenario.loader import LoadedVariant, load
-from ..scenario.variant_merging import BASE
-from ..site.devices import STANDARD_MTU
-from ..testing.scenario_data import dump_scenario, scenario_sections
+from ..model.devices import STANDARD_MTU
 from .cabling import Endpoint, ReplicaCabling
 
 End = tuple[str, str]

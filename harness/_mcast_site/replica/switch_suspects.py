@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..plan.build import build
-from ..scenario.source import parse, to_data
+from _mcast.plan.build import build
+from _mcast.scenario.source import parse, to_data
 from ..search.fix.model import CandidateChange, Place, Risk
 from ..search.fix.port_candidates import port_changes_for
 from ..search.fix.switch_candidates import switch_changes

@@ -12,17 +12,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from ..net.protocols.firewall.conditions import (
+from _mcast.net.protocols.firewall.conditions import (
     Field,
     MatchKind,
     RangeCondition,
     UnknownMatch,
     simple_conditions,
 )
-from ..net.protocols.firewall.packet import ICMPV6, IGMP
-from ..net.protocols.firewall.rules import FirewallRule, RuleAction, UnmodelledEffect
-from ..site.firewall import RuleLine, tested_ranges
-from ..site.openings import MEMBERSHIP
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP
+from _mcast.net.protocols.firewall.rules import FirewallRule, RuleAction, UnmodelledEffect
+from ..model.firewall import RuleLine, tested_ranges
+from ..model.openings import MEMBERSHIP
 from .kernel_state.model import HostState, LineEdit
 from .omissions import HostTraffic
 from .site_replica import SiteReplica

@@ -10,15 +10,15 @@ from functools import partial
 from pathlib import Path
 from typing import cast
 
-from ..engine.common.programs import Call, default_settings
-from ..engine.netns.replica.trial import Observation, Trial
-from ..engine.runner import backends
-from ..engine.runner.folder import claim
-from ..errors import LabError
-from ..files import write_atomically
-from ..plan.live_steps import LiveScenario
-from ..scenario.loader import load
-from ..testing.fixture.session import LabFailure, Session
+from _mcast.engine.common.programs import Call, default_settings
+from _mcast.engine.netns.replica.trial import Observation, Trial
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.folder import claim
+from _mcast.errors import LabError
+from _mcast.files import write_atomically
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.scenario.loader import load
+from _mcast.testing.fixture.session import LabFailure, Session
 from .budget import Budget
 
 _EMPTY_LAB = """\
@@ -47,7 +47,7 @@ class TrialLab:
 
     def run(self, trial: Trial) -> Sequence[Observation]:
         """Run a trial. Raises StalledError, OutOfTimeError, LabError or HostError."""
-        from ..engine.netns.replica.execution import run_trial  # noqa: PLC0415  needs Linux
+        from _mcast.engine.netns.replica.execution import run_trial  # noqa: PLC0415  needs Linux
 
         self._budget.check()
         if self._session is None or not self._session.is_usable:

@@ -8,11 +8,11 @@ from dataclasses import replace
 from ipaddress import ip_network
 from itertools import count, pairwise
 
-from ..assumptions import AssumptionCode
-from ..engine.netns.hosts.commands import find_tool
-from ..engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
-from ..engine.netns.workloads.paths import Path
-from ..site.linux_commands import LinuxCommand
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
+from _mcast.engine.netns.workloads.paths import Path
 from .kernel_state.documents import drop_rejected
 from .kernel_state.model import DeviceChange, HostChange, HostState, RestoreStep
 from .side_effects import lookups, other_paths, side_effects

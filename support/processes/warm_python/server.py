@@ -20,7 +20,7 @@ from types import ModuleType
 
 import pytest
 
-PACKAGE = "multicast_harness._internal"
+PACKAGE = "_mcast"
 MODULES = (
     "analysis.verdicts.assumptions",
     "cli.scenarios.run",

@@ -13,14 +13,14 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.programs import StartProgram
-from multicast_harness._internal.engine.control import local_exec
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.netns.sandbox import cgroups
-from multicast_harness._internal.engine.netns.sandbox.image_root import NodeFile
-from multicast_harness._internal.engine.netns.sandbox.sandboxes import Sandboxes
-from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.engine.common.programs import StartProgram
+from _mcast.engine.control import local_exec
+from _mcast.engine.images.prepared import PreparedImage
+from _mcast.engine.netns.sandbox import cgroups
+from _mcast.engine.netns.sandbox.image_root import NodeFile
+from _mcast.engine.netns.sandbox.sandboxes import Sandboxes
+from _mcast.engine.node_programs.isolation import is_virtual_time
+from _mcast.net.sockets import system_calls as kernel
 
 HIERARCHY = Path("/sys/fs/cgroup")
 SHARED = Path("/run/shared")

@@ -4,10 +4,10 @@ import json
 import sys
 
 import pytest
-from multicast_harness import open_lab
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
+from multicast_harness import open_lab
 from support.fakes.runnable_images import program_layer, write_root
 from tests.lab.backends import booted_stand_in
 

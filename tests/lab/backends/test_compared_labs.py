@@ -3,15 +3,16 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.comparison.compare import compare
-from multicast_harness._internal.analysis.comparison.model import Agreement
-from multicast_harness._internal.analysis.observations.model import TableUpdate
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.comparison.compare import compare
+from _mcast.analysis.comparison.model import Agreement
+from _mcast.analysis.observations.model import TableUpdate
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HostError
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("two labs of one scenario")]
 

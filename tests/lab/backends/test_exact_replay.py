@@ -6,9 +6,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.virtual import connection
-from multicast_harness._internal.engine.virtual.memory import MEMORY_MB
-from multicast_harness._internal.testing.fixture import open_lab
+
+from _mcast.engine.virtual import connection
+from _mcast.engine.virtual.memory import MEMORY_MB
+from _mcast.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("user-programs")]
 

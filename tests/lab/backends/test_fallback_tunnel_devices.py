@@ -5,13 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns.linux import messages, namespaces
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.netns.linux import messages, namespaces
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HostError
+from _mcast.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

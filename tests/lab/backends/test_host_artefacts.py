@@ -8,22 +8,18 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
-    Arrived,
-    HostDisturbance,
-    Igmp,
-    TableUpdate,
-)
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.netns.lab import Lab
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.observations.model import Arrived, HostDisturbance, Igmp, TableUpdate
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.common.base import Options
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.netns.lab import Lab
+from _mcast.engine.netns.linux.userns import isolate
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 pytestmark = pytest.mark.lab
 

@@ -10,10 +10,11 @@ import uuid
 from pathlib import Path
 
 import pytest
+
+from _mcast.engine.control import host_protection
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import ScenarioError
 from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.engine.control import host_protection
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ScenarioError
 
 pytestmark = pytest.mark.lab
 privileged = pytest.mark.skipif(not has_capabilities(), reason="needs CAP_SYS_ADMIN; fix: run as root")
@@ -123,7 +124,7 @@ def test_exec_and_shell_follow_the_option_of_the_lab(scenario, options):
 
 PROTECT = """
 import subprocess
-from multicast_harness._internal.engine.control.host_protection import protect_host
+from _mcast.engine.control.host_protection import protect_host
 print(protect_host(), flush=True)
 subprocess.run(("cat", "/proc/self/status", "/proc/self/mountinfo"))
 """

@@ -6,22 +6,17 @@ import signal
 import time
 
 import pytest
-from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.analysis.observations.model import (
-    LOGGED_PAUSE,
-    STALL,
-    ClusterFormed,
-    HostDisturbance,
-)
-from multicast_harness._internal.analysis.observations.record import Reader, read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.retry import plan_retry
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.observations.model import LOGGED_PAUSE, STALL, ClusterFormed, HostDisturbance
+from _mcast.analysis.observations.record import Reader, read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.retry import plan_retry
+from _mcast.plan.build import build_all
+from multicast_harness import open_lab, run_scenario
 from support.fakes.fake_lab import InVirtualTime
 from tests.lab.process_tree import descendants
 

@@ -3,11 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow]

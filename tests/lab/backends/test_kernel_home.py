@@ -5,8 +5,9 @@ import subprocess
 import sys
 
 import pytest
-from multicast_harness._internal import caches
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast import caches
+from _mcast.errors import ExitCode
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 

@@ -1,15 +1,15 @@
 """A lab evaluates the control of a fix if the model cannot."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.engine.runner import stored_runs
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.events import PhaseEntered
-from multicast_harness._internal.engine.runner.recorder import JUDGE_PHASE
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario import loader
 
+from _mcast.engine.runner import stored_runs
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.events import PhaseEntered
+from _mcast.engine.runner.recorder import JUDGE_PHASE
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build
+from _mcast.scenario import loader
+from multicast_harness import run_scenario
 from support.scenarios.missing_querier import DELIVERS, STREAM, fix, network, write_scenario
 
 pytestmark = pytest.mark.lab

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-INTERNAL = "multicast_harness._internal"
+INTERNAL = "_mcast"
 SCENARIO = """\
 scenario: A switch without a querier forgets its members
 duration: 280s
@@ -36,7 +36,7 @@ class ImportLog:
             print(name, "late" if callers & {"Lab.settle", "Lab.run_timeline"} else "early", file=log)
 
 sys.meta_path.insert(0, ImportLog())
-sys.exit(pytest.main(["-p", "multicast_harness._internal.pytest_plugin", "--harness-require"]))
+sys.exit(pytest.main(["-p", "_mcast.pytest_plugin", "--harness-require"]))
 """
 """Runs pytest, and logs the imports of its process and of the labs, which inherit the finder."""
 UNNEEDED = (

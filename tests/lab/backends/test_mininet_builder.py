@@ -5,9 +5,10 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine import mininet
-from multicast_harness._internal.engine.mininet.installed import interpreter
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine import mininet
+from _mcast.engine.mininet.installed import interpreter
+from _mcast.errors import HostError
 
 pytestmark = pytest.mark.lab
 

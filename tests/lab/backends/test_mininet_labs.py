@@ -8,14 +8,14 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.mininet import MininetBackend
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.cli import execute
+from _mcast.engine.mininet import MininetBackend
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode, HostError
+from _mcast.plan.build import build_all
 from tests.lab import another_user
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("mininet")]
@@ -72,10 +72,10 @@ def test_lab_matches_model(tmp_path):
 LAB = """\
 import sys, tempfile
 from pathlib import Path
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.mininet import MininetBackend
-from multicast_harness._internal.analysis.observations.model import Phase
-from multicast_harness._internal.plan.build import build_all
+from _mcast.engine.common.base import Options
+from _mcast.engine.mininet import MininetBackend
+from _mcast.analysis.observations.model import Phase
+from _mcast.plan.build import build_all
 
 (plan,) = build_all(Path(sys.argv[1]))
 def emit(record):

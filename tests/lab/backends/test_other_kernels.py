@@ -14,13 +14,14 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.engine.child_process import call_in_child
-from multicast_harness._internal.engine.netns.hosts import kernel_report_filter
-from multicast_harness._internal.engine.netns.links import losses
-from multicast_harness._internal.engine.netns.linux import messages, namespaces, userns
-from multicast_harness._internal.engine.netns.workloads import stream_senders
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast import cli
+from _mcast.engine.child_process import call_in_child
+from _mcast.engine.netns.hosts import kernel_report_filter
+from _mcast.engine.netns.links import losses
+from _mcast.engine.netns.linux import messages, namespaces, userns
+from _mcast.engine.netns.workloads import stream_senders
+from _mcast.errors import ExitCode
 
 pytest_plugins = "pytester"
 pytestmark = pytest.mark.lab

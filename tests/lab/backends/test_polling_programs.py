@@ -4,9 +4,10 @@ import json
 import sys
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.testing.fixture import open_lab
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("user-programs")]
 

@@ -4,7 +4,8 @@ import os
 import subprocess
 
 import pytest
-from multicast_harness._internal.engine.common.priority import can_raise_priority, raised_priority
+
+from _mcast.engine.common.priority import can_raise_priority, raised_priority
 
 pytestmark = pytest.mark.lab
 

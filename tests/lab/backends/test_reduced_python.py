@@ -13,7 +13,7 @@ MCAST = """\
 import os, signal
 for module, name in (os, "pidfd_open"), (os, "P_PIDFD"), (os, "memfd_create"), (signal, "pidfd_send_signal"):
     vars(module).pop(name, None)
-from multicast_harness._internal.cli import main
+from _mcast.cli import main
 main()
 """
 SCENARIO = """\

@@ -7,10 +7,11 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.batch import alternatives
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import ExitCode, HostError
+
+from _mcast.cli import execute
+from _mcast.engine.batch import alternatives
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import ExitCode, HostError
 
 pytestmark = pytest.mark.lab
 

@@ -7,17 +7,17 @@ import threading
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, TableUpdate
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.netns.lab import Lab
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.address_setup import wait_for_ipv6_addresses
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.observations.model import HostDisturbance, TableUpdate
+from _mcast.engine.common.base import Options
+from _mcast.engine.netns.lab import Lab
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.linux.address_setup import wait_for_ipv6_addresses
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.errors import LabError
+from _mcast.plan.build import build_all
 from tests.lab.specs import FLOODING, host_of_both
 
 pytestmark = [

@@ -1,10 +1,11 @@
 """A lab in virtual time bounds the storms that the planner cannot know, and names a loop that persists."""
 
 import pytest
+
+from _mcast.analysis.observations.model import Remark
+from _mcast.engine.runner.stored_runs import load
+from _mcast.errors import ExitCode, LoopError
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.runner.stored_runs import load
-from multicast_harness._internal.errors import ExitCode, LoopError
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]
 

@@ -10,21 +10,21 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.runner import load
-from multicast_harness._internal.engine.runner import pool as pool_module
-from multicast_harness._internal.engine.runner.events import PhaseEntered, Progress
-from multicast_harness._internal.engine.runner.folder import RECORDS
-from multicast_harness._internal.engine.runner.pace import Pace
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.virtual import memory
-from multicast_harness._internal.engine.virtual.guest_kernel import command
-from multicast_harness._internal.errors import ExitCode, LabError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.kernels import cache
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.runner import load
+from _mcast.engine.runner import pool as pool_module
+from _mcast.engine.runner.events import PhaseEntered, Progress
+from _mcast.engine.runner.folder import RECORDS
+from _mcast.engine.runner.pace import Pace
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.virtual import memory
+from _mcast.engine.virtual.guest_kernel import command
+from _mcast.errors import ExitCode, LabError
+from _mcast.plan.build import build_all
 from tests.lab.model_comparison import run_both
 
 pytestmark = pytest.mark.usefixtures("kernel")
@@ -100,7 +100,7 @@ def test_records_and_captures_are_independent_of_earlier_runs(tmp_path, text, sw
 
 SHOW_THREADS = """\
 import os, pathlib
-from multicast_harness._internal.net.sockets.system_calls import mount
+from _mcast.net.sockets.system_calls import mount
 mount("proc", "/proc", "proc")
 with open(__file__ + ".out", "w") as out:
     for name in pathlib.Path("/proc").glob("[0-9]*/comm"):

@@ -9,15 +9,16 @@ import textwrap
 from contextlib import ExitStack
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
-from multicast_harness._internal.engine.netns.linux.namespaces import inside, quiet_namespace
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.netns.links.wiring import BRIDGE
+from _mcast.engine.netns.linux.namespaces import inside, quiet_namespace
+from _mcast.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

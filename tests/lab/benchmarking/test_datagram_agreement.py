@@ -1,8 +1,8 @@
 """A few seeds of the benchmark that compares every datagram of the model and the kernel."""
 
 import pytest
-from multicast_harness._internal.engine.runner.dispatch import Runs
 
+from _mcast.engine.runner.dispatch import Runs
 from benchmarks.agreement.datagram_agreement_cases.comparison import Result, compare, record
 from benchmarks.agreement.datagram_agreement_cases.generator import generate
 

@@ -4,8 +4,8 @@ import subprocess
 import sys
 
 import pytest
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 
+from _mcast.engine.netns.hosts.commands import find_tool
 from support import REPOSITORY
 
 

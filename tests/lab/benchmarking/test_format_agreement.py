@@ -9,9 +9,9 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.errors import HostError
 from benchmarks.agreement.format_agreement_cases.comparison import (
     MODEL_FILE,
     VERDICTS_FILE,

@@ -3,9 +3,9 @@
 from random import Random
 
 import pytest
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.scenario.loader import files, load
 
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.scenario.loader import files, load
 from benchmarks.agreement.harmless_edits_cases import comparison
 from benchmarks.agreement.harmless_edits_cases.comparison import Trial, generated_variant
 from benchmarks.agreement.harmless_edits_cases.edits import EDITS

@@ -6,10 +6,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu, ClusterQuorum
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
+from _mcast.analysis.observations.model import ClusterLink, ClusterMtu, ClusterQuorum
+from _mcast.analysis.observations.record import read
+from _mcast.engine.netns.linux.userns import has_capabilities
 from benchmarks.agreement import cluster_agreement, cluster_start_up
 from benchmarks.agreement.cluster_agreement_cases.generator import generate
 from support import REPOSITORY

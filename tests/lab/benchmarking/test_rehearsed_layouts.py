@@ -3,10 +3,10 @@
 import shutil
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.engine.netns.switches import vswitchd
 
+from _mcast.engine.netns.switches import vswitchd
 from benchmarks.agreement.command_agreement import run_case
+from multicast_harness import rehearse
 from support.sites.layouts import LAYOUTS, NAMES
 
 pytestmark = [

@@ -4,14 +4,15 @@ import textwrap
 from collections import Counter
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Igmp, StepExecuted, TableUpdate
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.net.wire import igmp, pcap
-from multicast_harness._internal.net.wire.membership import Query, Report
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.model import Igmp, StepExecuted, TableUpdate
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.net.wire import igmp, pcap
+from _mcast.net.wire.membership import Query, Report
+from _mcast.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

@@ -5,10 +5,11 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.platforms.table import HEADINGS
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.scenario import profiles
+from _mcast.testing.platforms.table import HEADINGS
 
 DOCUMENT = Path(__file__).parents[3] / "docs/reference/platforms.md"
 AGAIN = ("class-a", "class-b", "class-c", "class-d")

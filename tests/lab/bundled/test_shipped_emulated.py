@@ -8,11 +8,11 @@ Linux bridges and Open vSwitches are replaced by the emulated control plane with
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.scenario.profiles import DataPlane
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.scenario.profiles import DataPlane
 from support.scenarios import bundled
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("labs of a pool")]

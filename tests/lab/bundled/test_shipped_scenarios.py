@@ -14,17 +14,17 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Ended, Started
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.engine.runner.folder import name_of
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.retry import MAX_RETRIES, SLOWDOWN_FACTOR
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.scenario.model import VariantRole
 
+from _mcast.analysis.observations.model import Ended, Started
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.engine.runner.folder import name_of
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.retry import MAX_RETRIES, SLOWDOWN_FACTOR
+from _mcast.errors import HostError
+from _mcast.plan.serialize.text import digest
+from _mcast.scenario.model import VariantRole
 from support.scenarios.blamed_causes import check_fault_cause
 from support.scenarios.bundled import PLANS
 from support.scenarios.contradictions import undetected_contradictions

@@ -1,10 +1,10 @@
 """Run every command in the transcripts of the pages that use labs."""
 
 import pytest
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError
+from _mcast.plan.build import build_all
 from support.processes.transcripts import EXIT_CODES_WITH_BARE_COMMANDS, follow
 from support.scenarios.booted_sites import write_site
 

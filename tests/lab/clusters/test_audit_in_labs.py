@@ -4,9 +4,10 @@ import json
 import shlex
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 from multicast_harness import shipped
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
 
 pytestmark = pytest.mark.lab
 

@@ -3,8 +3,9 @@
 import shutil
 
 import pytest
+
+from _mcast.analysis.verdicts.judge import Status
 from multicast_harness import predict, run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
 pytestmark = [
     pytest.mark.lab,

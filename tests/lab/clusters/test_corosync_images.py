@@ -5,8 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.errors import ExitCode
 from multicast_harness import run_scenario
-from multicast_harness._internal.errors import ExitCode
 
 pytestmark = [
     pytest.mark.lab,

@@ -4,10 +4,11 @@ import json
 import shutil
 
 import pytest
+
+from _mcast.analysis.observations.model import ToolEnded
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import ToolEnded
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
 pytestmark = [
     pytest.mark.lab,

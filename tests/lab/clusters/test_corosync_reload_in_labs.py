@@ -4,13 +4,13 @@ import json
 import shutil
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 from support.scenarios.corosync_files import files, step, write
 
 pytestmark = [

@@ -3,12 +3,13 @@
 import shutil
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ToolEnded
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.model import ToolEnded
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 
 pytestmark = [
     pytest.mark.lab,

@@ -1,11 +1,12 @@
 """Switches learn the members of a cluster before its first ring forms, even at high speeds."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 
 pytestmark = [
     pytest.mark.lab,

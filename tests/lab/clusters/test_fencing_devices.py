@@ -4,6 +4,7 @@ import shutil
 import sys
 
 import pytest
+
 from multicast_harness import LabFailure, open_lab, run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("user-programs")]

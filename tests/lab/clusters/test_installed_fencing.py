@@ -7,10 +7,11 @@ import os
 import shutil
 
 import pytest
+
+from _mcast.analysis.observations.model import NodeReset
+from _mcast.analysis.observations.record import FILE_NAME, read
+from _mcast.analysis.verdicts.judge import Status
 from multicast_harness import HostError, predict, run_scenario
-from multicast_harness._internal.analysis.observations.model import NodeReset
-from multicast_harness._internal.analysis.observations.record import FILE_NAME, read
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
 pytestmark = [
     pytest.mark.lab,

@@ -3,10 +3,10 @@
 import shutil
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import run_scenario
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

@@ -3,9 +3,9 @@
 import shutil
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
+from _mcast.analysis.verdicts.judge import Status
+from multicast_harness import run_scenario
 from support.scenarios.own_token_cases import FIREWALLS, scenario_text
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]

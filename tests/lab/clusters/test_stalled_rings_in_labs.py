@@ -3,12 +3,12 @@
 import shutil
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal import cli
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
-from multicast_harness._internal.net.wire import pcap
 
+from _mcast import cli
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
+from _mcast.net.wire import pcap
+from multicast_harness import run_scenario
 from support.scenarios.stalled_rings import FAULTS, scenario_text
 
 pytestmark = [

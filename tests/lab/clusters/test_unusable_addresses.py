@@ -1,10 +1,11 @@
 """The built-in node without its address or port. ``agreement.cluster_start_up`` compares it with corosync."""
 
 import pytest
+
+from _mcast.analysis.observations.model import ClusterAddress, ToolEnded
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import ClusterAddress, ToolEnded
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
 pytestmark = pytest.mark.lab
 

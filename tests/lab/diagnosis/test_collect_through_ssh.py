@@ -8,7 +8,8 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.testing.fixture import open_lab
+
+from _mcast.testing.fixture import open_lab
 
 SSHD = Path("/usr/sbin/sshd")
 pytestmark = [

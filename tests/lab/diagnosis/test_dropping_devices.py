@@ -5,8 +5,8 @@ import shutil
 import sys
 
 import pytest
-from multicast_harness import explain, run_scenario
 
+from multicast_harness import explain, run_scenario
 from support.scenarios import feed
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]

@@ -1,15 +1,16 @@
 """Explanations from the kernel state of hosts with commands or programs."""
 
 import pytest
+
+from _mcast import caches
+from _mcast.analysis.explanation import HopKind
+from _mcast.analysis.explanation.text import format_hops
+from _mcast.analysis.observations.host_checks import HostChecked
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.stored_runs import evaluate_folder
+from _mcast.plan.build import build_all
 from multicast_harness import explain, run_scenario
-from multicast_harness._internal import caches
-from multicast_harness._internal.analysis.explanation import HopKind
-from multicast_harness._internal.analysis.explanation.text import format_hops
-from multicast_harness._internal.analysis.observations.host_checks import HostChecked
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.stored_runs import evaluate_folder
-from multicast_harness._internal.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

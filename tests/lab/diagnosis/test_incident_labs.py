@@ -1,9 +1,9 @@
 """The installed corosync confirms the replay of a past incident, and the remedy that survives it."""
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 
+from _mcast.engine.netns.hosts.commands import find_tool
+from multicast_harness import diagnose_case
 from support.sites.past_incidents import write_blocked_flap
 
 pytestmark = [

@@ -10,19 +10,20 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build_all
+from _mcast_site.case.change import propose
+from _mcast_site.case.regression import NoScenarioError
+from _mcast_site.case.run import CaseInterrupt
+from _mcast_site.cli.live import diagnose as diagnose_command
+from _mcast_site.model.changes import HostCommands, ManualEdit
+from _mcast_site.replica import cluster_runs
+from _mcast_site.replica.budget import Budget, OutOfTimeError
 from multicast_harness import diagnose_case
-from multicast_harness._internal.case.change import propose
-from multicast_harness._internal.case.regression import NoScenarioError
-from multicast_harness._internal.case.run import CaseInterrupt
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.cli.live import diagnose as diagnose_command
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.replica import cluster_runs
-from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
-from multicast_harness._internal.site.changes import HostCommands, ManualEdit
 
 pytestmark = [
     pytest.mark.lab,

@@ -9,18 +9,15 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool, run_commands
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.documents import (
-    document_suspects,
-    drop_rejected,
-    read_documents,
-)
-from multicast_harness._internal.replica.kernel_state.model import RecordedInterface
-from multicast_harness._internal.site.linux_commands import command
+
+from _mcast.config.linux_commands import command
+from _mcast.engine.netns.hosts.commands import find_tool, run_commands
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.replica.kernel_state.documents import document_suspects, drop_rejected, read_documents
+from _mcast_site.replica.kernel_state.model import RecordedInterface
 
 TOOLS = ("ip", "nft", "iptables-nft", "ebtables-nft")
 pytestmark = [

@@ -1,10 +1,10 @@
 """``mcast diagnose`` builds a replica from the sosreport of one node."""
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
+from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.userns import has_capabilities
+from multicast_harness import diagnose_case
 from support.sites.sosreports import RULES, write_sosreport
 
 pytestmark = [

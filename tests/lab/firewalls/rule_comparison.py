@@ -3,11 +3,11 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 
+from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.firewall.host import HostFirewall
+from _mcast.net.protocols.firewall.packet import Direction, Packet
 from tests.lab.firewall_stage import ADDRESSES
 
 MARKERS = [

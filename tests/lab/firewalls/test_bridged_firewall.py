@@ -13,10 +13,10 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.plan.types.filtering import dropping_rule
 
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.plan.types.filtering import dropping_rule
 from support.scenarios.predicted import plan_of
 from tests.lab.firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, frame, ip_packet
 from tests.lab.firewalls.rule_comparison import COMING, MARKERS

@@ -6,12 +6,12 @@ import subprocess
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.ingest.outputs.read import read
 from tests.lab.firewall_stage import OWN, firewall_stage
 
 TOOLS = ("iptables", "ip6tables", "nft")

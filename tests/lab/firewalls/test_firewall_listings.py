@@ -6,22 +6,22 @@ from dataclasses import replace
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import host_firewalls
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.facts import Family, Filtered
-from multicast_harness._internal.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.outputs import outputs
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
-from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.plan.settings.firewall import read_rules
 
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.firewall.host import HostFirewall
+from _mcast.net.protocols.firewall.outcomes import Extent
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.plan.settings.firewall import read_rules
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
+from _mcast_site.diagnosis.topics.firewall.host_firewall import host_firewalls
+from _mcast_site.facts import Family, Filtered
+from _mcast_site.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
+from _mcast_site.ingest.draft.model import DraftNode
+from _mcast_site.ingest.draft.outputs import outputs
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.outputs.read import read
 from tests.lab.firewall_stage import OWN, firewall_stage
 
 pytestmark = [

@@ -4,11 +4,12 @@ import os
 import re
 
 import pytest
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool, run_commands
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.site.linux_commands import HANDLE, command
-from multicast_harness._internal.site.openings import (
+
+from _mcast.config.linux_commands import HANDLE, command
+from _mcast.engine.netns.hosts.commands import find_tool, run_commands
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast_site.model.openings import (
     ADDRESS_RESOLUTION,
     ALL_GROUPS,
     MEMBERSHIP,

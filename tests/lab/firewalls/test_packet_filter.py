@@ -3,18 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.settings.firewall import read_rules
 
+from _mcast.net.protocols.firewall.host import HostFirewall
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.plan.settings.firewall import read_rules
 from tests.lab.firewall_stage import ADDRESSES, firewall_stage
-from tests.lab.firewalls.rule_comparison import (
-    MARKERS,
-    PACKETS,
-    differences,
-    in_chain,
-    udp,
-)
+from tests.lab.firewalls.rule_comparison import MARKERS, PACKETS, differences, in_chain, udp
 
 pytestmark = MARKERS
 

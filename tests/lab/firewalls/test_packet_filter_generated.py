@@ -7,22 +7,20 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.firewall.flows import HostFlow, Purpose
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import host_firewalls
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.settings.firewall import read_rules
 
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.net.protocols.firewall.outcomes import Extent
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.plan.settings.firewall import read_rules
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.firewall.flows import HostFlow, Purpose
+from _mcast_site.diagnosis.topics.firewall.host_firewall import host_firewalls
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
+from _mcast_site.ingest.outputs.read import read
 from tests.lab.firewall_stage import OWN, firewall_stage
 from tests.lab.firewalls.rule_comparison import MARKERS, PACKETS, differences, in_chain
-from tests.lab.firewalls.rule_strategies import (
-    matches,
-)
+from tests.lab.firewalls.rule_strategies import matches
 
 pytestmark = MARKERS
 EXAMPLES = settings(

@@ -8,10 +8,11 @@ from pathlib import Path
 from random import Random
 
 import pytest
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode, HostError
 from multicast_harness import explain, open_lab, predict, run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode, HostError
 
 pytestmark = pytest.mark.lab
 

@@ -4,12 +4,12 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.netns.hosts import rule_loader
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.netns.hosts import rule_loader
+from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast_site.model.lab_rules import rewrite_for_lab
+from multicast_harness import check_change
 from support.sites import logging_rules
 
 pytestmark = [

@@ -6,10 +6,10 @@ from itertools import product
 from random import Random
 
 import pytest
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.protocols.firewall.loading import load_doubts, load_ruleset
-from multicast_harness._internal.plan.settings.firewall import read_rules
 
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.firewall.loading import load_doubts, load_ruleset
+from _mcast.plan.settings.firewall import read_rules
 from support.reference.rule_loading import compare_loading
 from support.sites.rule_samples import TOOLS, generate_rules, mutate_rules
 

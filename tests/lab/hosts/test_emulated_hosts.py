@@ -3,9 +3,9 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.wire import igmp, pim
-from multicast_harness._internal.net.wire.membership import Leave, Query, RecordReport, Report
 
+from _mcast.net.wire import igmp, pim
+from _mcast.net.wire.membership import Leave, Query, RecordReport, Report
 from tests.lab.port_capture import SeenRun
 
 pytestmark = pytest.mark.lab

@@ -3,9 +3,9 @@
 from ipaddress import IPv6Address
 
 import pytest
-from multicast_harness._internal.net.wire import mld, pim
-from multicast_harness._internal.net.wire.membership import Leave, Query, RecordReport, RecordType, Report
 
+from _mcast.net.wire import mld, pim
+from _mcast.net.wire.membership import Leave, Query, RecordReport, RecordType, Report
 from tests.lab.port_capture import SeenRun
 
 pytestmark = pytest.mark.lab

@@ -3,11 +3,11 @@
 import shutil
 
 import pytest
-from multicast_harness import open_lab
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
 
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.host_settings.table import BRIDGE_OPTIONS
+from multicast_harness import open_lab
 from support.reference.machine import CACHE
 from support.scenarios.booted_sites import NO_COROSYNC, write_site
 

@@ -4,15 +4,15 @@ import json
 from itertools import pairwise
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.links import LinkTable, reconcile
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
+from _mcast_site.rollouts.rehearsal.host_links import host_table
+from _mcast_site.rollouts.rehearsal.links import LinkTable, reconcile
 from support.sites.rehearsed_hosts import ovs_host, parse_host, stanza
 
 pytestmark = [

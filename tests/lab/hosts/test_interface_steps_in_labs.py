@@ -1,9 +1,9 @@
 """The effects of the interface and address steps on the kernel's sockets and memberships."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
+from _mcast.analysis.verdicts.judge import Status
+from multicast_harness import run_scenario
 from support.scenarios.interface_faults import STREAM_CASES, STREAMS
 
 pytestmark = pytest.mark.lab

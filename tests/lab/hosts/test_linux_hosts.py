@@ -1,12 +1,13 @@
 """Native commands and files on the hosts of a lab. The tests need no VLAN or bonding support."""
 
 import pytest
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode, HostError
+from _mcast.plan.build import build_all
 from multicast_harness import explain, open_lab
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

@@ -4,12 +4,13 @@ import copy
 
 import pytest
 import yaml
+
+from _mcast.analysis.explanation.model import HopKind
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import PortState
+from _mcast.engine.runner.stored_runs import load
 from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import PortState
-from multicast_harness._internal.engine.runner.stored_runs import load
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect, read
-from multicast_harness._internal.net.wire import pcap
-from multicast_harness._internal.net.wire.membership import RecordReport, RecordType
 
+from _mcast.net.protocols.dialect import Dialect, read
+from _mcast.net.wire import pcap
+from _mcast.net.wire.membership import RecordReport, RecordType
 from tests.lab.model_comparison import run_both
 
 pytestmark = pytest.mark.lab

@@ -1,12 +1,12 @@
 """Plain nodes use the kernel's ARP and neighbour discovery."""
 
 import pytest
-from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from multicast_harness import open_lab, run_scenario
 from support.scenarios.predicted import plan_of
 from support.scenarios.swapped_cables import two_networks
 

@@ -8,13 +8,14 @@ import sys
 from contextlib import contextmanager
 
 import pytest
+
+from _mcast.engine.common.programs import ProgramStartError
+from _mcast.engine.control import capturing
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.errors import ExitCode
+from _mcast.net.sockets.packet import Tap
+from _mcast.testing.fixture import open_lab
 from multicast_harness import run_scenario
-from multicast_harness._internal.engine.common.programs import ProgramStartError
-from multicast_harness._internal.engine.control import capturing
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

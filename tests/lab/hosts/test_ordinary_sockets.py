@@ -7,8 +7,9 @@ from pathlib import Path
 from random import Random
 
 import pytest
+
+from _mcast.analysis.verdicts.judge import Status
 from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -1,8 +1,8 @@
 """A lab reports a pass that depends on a timer which has not run out."""
 
 import pytest
-from multicast_harness import run_scenario
 
+from multicast_harness import run_scenario
 from support.scenarios.missing_querier import DELIVERS, network, write_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.usefixtures("kernel")]

@@ -1,10 +1,10 @@
 """The kernel's reassembly memory fills and empties as it does in the model."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import ReassemblyState
-from multicast_harness._internal.analysis.observations.record import read
 
+from _mcast.analysis.observations.model import ReassemblyState
+from _mcast.analysis.observations.record import read
+from multicast_harness import run_scenario
 from support.scenarios.reassembly_cases import scenario_text
 
 pytestmark = pytest.mark.lab

@@ -3,10 +3,11 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

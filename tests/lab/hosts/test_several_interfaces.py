@@ -1,9 +1,9 @@
 """Nodes with two interfaces in one network: the kernel and the model filter multicast in the same way."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
+from _mcast.analysis.verdicts.judge import Status
+from multicast_harness import run_scenario
 from tests.lab.model_comparison import run_both
 
 SCENARIO = """\

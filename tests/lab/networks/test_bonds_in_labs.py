@@ -1,10 +1,10 @@
 """Bonds in a lab: what the switch at the other cable hears, and that the model agrees."""
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import read
-from multicast_harness._internal.net.wire import pcap
-from multicast_harness._internal.net.wire.membership import Query, RecordReport, Report
 
+from _mcast.net.protocols.dialect import read
+from _mcast.net.wire import pcap
+from _mcast.net.wire.membership import Query, RecordReport, Report
 from tests.lab.model_comparison import run_both
 
 pytestmark = pytest.mark.lab

@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.dispatch import observe
 
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.dispatch import observe
 from support.scenarios.overloaded_port import overloaded_port
 from support.scenarios.predicted import plan_of
 

@@ -4,13 +4,14 @@ The scenario in examples/congestion covers the installed corosync.
 """
 
 import pytest
+
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.explanation.trace import explain_link_failure
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner import plan_file
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.explanation.trace import explain_link_failure
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import plan_file
 
 pytestmark = pytest.mark.lab
 

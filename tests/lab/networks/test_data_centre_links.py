@@ -4,9 +4,10 @@ import re
 import sys
 
 import pytest
+
+from _mcast.plan.live_steps import StepError
+from _mcast.testing.fixture import open_lab
 from multicast_harness import predict, run_scenario
-from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -16,25 +16,19 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.links.losses import Losses
-from multicast_harness._internal.engine.netns.linux import link_states
-from multicast_harness._internal.engine.netns.linux.link_states import OperState, PortState
-from multicast_harness._internal.engine.netns.linux.mdb import (
-    RTNLGRP_MDB,
-    Member,
-    RouterKind,
-    parse,
-    read_mdb,
-)
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, RefusedError
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Unregistered
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 
+from _mcast.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
+from _mcast.engine.netns.links.losses import Losses
+from _mcast.engine.netns.linux import link_states
+from _mcast.engine.netns.linux.link_states import OperState, PortState
+from _mcast.engine.netns.linux.mdb import RTNLGRP_MDB, Member, RouterKind, parse, read_mdb
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.netns.linux.netlink import NetlinkSocket, RefusedError
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, Unregistered
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from tests.lab import another_user
 from tests.lab.read_back import ReadablePlane
 from tests.lab.specs import host
@@ -487,9 +481,9 @@ def test_failed_build_reports_failing_step_and_cleans_up() -> None:
 CHILD = """
 import sys
 from ipaddress import IPv4Address
-from multicast_harness._internal.engine.netns.linux import messages
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.linux.userns import isolate
+from _mcast.engine.netns.linux import messages
+from _mcast.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
+from _mcast.engine.netns.linux.userns import isolate
 {before}
 isolate()
 hosts = [
@@ -529,8 +523,8 @@ def test_killed_process_leaks_no_resources() -> None:
             return [link_states.link_state(message).name for message in netlink.dump(link_states.get_links())]
 
         tie = f"""
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
 with inside(fabric.host_fd("n1")):
     netlink = NetlinkSocket()
 ends = [messages.VethEnd(index=n, name=name, mac=f"02:00:00:00:02:0{{n - 7}}", mtu=1500)
@@ -552,7 +546,7 @@ netlink.request((messages.new_veth(ends[0], 0, ends[1], {watch}, up=False),))
 @pytest.mark.skipif(os.geteuid() != 0, reason="becomes another user, so it must begin as root")
 def test_unprivileged_user_can_build_lab() -> None:
     before = """
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.netns.linux.userns import has_capabilities
 assert not has_capabilities()
 """
     after = f"sys.path.insert(0, {str(Path(__file__).parents[1])!r})\n"

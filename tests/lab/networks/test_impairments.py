@@ -16,23 +16,23 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Arrived
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
-from multicast_harness._internal.engine.netns.links.relay import Relay
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from multicast_harness._internal.plan.types.model import End
 
+from _mcast.analysis.observations.model import Arrived
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
+from _mcast.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
+from _mcast.engine.netns.links.relay import Relay
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import HostError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.build import build_all
+from _mcast.plan.types.impairment import FrameKind, Impairment
+from _mcast.plan.types.model import End
 from tests.lab.specs import host
 
 pytestmark = pytest.mark.lab

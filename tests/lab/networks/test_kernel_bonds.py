@@ -3,12 +3,12 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import PortState
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.observations.model import PortState
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 from tests.lab.model_comparison import run_both
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.usefixtures("kernel")]

@@ -3,8 +3,8 @@
 import sys
 
 import pytest
-from multicast_harness._internal.testing.fixture import open_lab
 
+from _mcast.testing.fixture import open_lab
 from support.scenarios import partition_cases
 from tests.lab.model_comparison import run_both
 

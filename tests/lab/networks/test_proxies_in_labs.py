@@ -1,10 +1,10 @@
 """The built-in proxy in a lab, compared with Debian's igmpproxy."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal import caches
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
+from _mcast import caches
+from _mcast.analysis.verdicts.judge import Status
+from multicast_harness import run_scenario
 from support.scenarios.proxies import HOME_ROUTER, LIKE_IGMPPROXY, UNLIKE_IGMPPROXY, VARIANTS
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]

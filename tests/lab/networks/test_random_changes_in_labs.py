@@ -8,8 +8,8 @@ import json
 import os
 
 import pytest
-from multicast_harness import run_scenario
 
+from multicast_harness import run_scenario
 from support.scenarios.random_changes import generate, mismatches, plan_from
 from support.seeds import parse_seeds
 

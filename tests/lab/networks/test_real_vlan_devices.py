@@ -3,11 +3,11 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.engine.netns.linux import layers
-from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
-from multicast_harness._internal.net.wire import pcap
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.engine.netns.linux import layers
+from _mcast.engine.netns.network.real_devices import RealDevices
+from _mcast.net.wire import pcap
+from _mcast.plan.build import build_all
 from tests.lab.model_comparison import run_both
 
 HYPERVISORS = """\

@@ -2,9 +2,10 @@
 
 import pytest
 import yaml
+
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.engine.runner.stored_runs import load
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.engine.runner.stored_runs import load
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]
 

@@ -4,10 +4,11 @@ import shutil
 
 import pytest
 import yaml
+
+from _mcast.analysis.observations.model import PortState
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.stored_runs import load
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import PortState
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.stored_runs import load
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]
 

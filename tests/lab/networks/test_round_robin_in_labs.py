@@ -1,11 +1,11 @@
 """The kernel's balance-rr bond meets the expectations that the model meets."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
+from _mcast.analysis.observations.model import Remark
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from multicast_harness import run_scenario
 from support.scenarios.round_robin import AGGREGATED, STATIC_CHANNEL
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]

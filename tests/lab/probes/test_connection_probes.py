@@ -1,13 +1,14 @@
 """Probes of TCP, UDP and VRRP connections while addresses, firewalls and MTUs change."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 SCENARIO = """\

@@ -1,11 +1,12 @@
 """Connections that fail because of neighbour entries, firewalls and links, and their explanations."""
 
 import pytest
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner import plan_file
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import plan_file
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.usefixtures("kernel")]
 MOVES = """\

@@ -12,19 +12,19 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, SwitchSpec
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.frames import read
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector, change_membership
-from multicast_harness._internal.net.sockets.interfaces import interfaces
-from multicast_harness._internal.net.sockets.memberships import memberships
-from multicast_harness._internal.net.sockets.sniffer import Sniffer
-from multicast_harness._internal.net.wire import ethernet, ipv4
-from multicast_harness._internal.net.wire.membership import Query, Report
 
+from _mcast.engine.netns.links.fabric import Fabric, SwitchSpec
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import ExitCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening.frames import read
+from _mcast.net.sockets.groups import InterfaceSelector, change_membership
+from _mcast.net.sockets.interfaces import interfaces
+from _mcast.net.sockets.memberships import memberships
+from _mcast.net.sockets.sniffer import Sniffer
+from _mcast.net.wire import ethernet, ipv4
+from _mcast.net.wire.membership import Query, Report
 from tests.lab.specs import host
 
 pytestmark = [

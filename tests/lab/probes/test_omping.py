@@ -19,12 +19,12 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
 import pytest
-from multicast_harness._internal.engine.common.priority import raised_priority
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.sockets import bpf
 
+from _mcast.engine.common.priority import raised_priority
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.sockets import bpf
 from tests.lab.specs import FLOODING, host_of_both
 
 pytestmark = [

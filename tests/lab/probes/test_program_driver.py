@@ -8,11 +8,12 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.sockets import INTERFACE_INDEX
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     JoinRequest,
@@ -22,10 +23,9 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.sockets.driver import Driver
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
-
+from _mcast.net.sockets.driver import Driver
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.loop import Loop
 from tests.lab.specs import FLOODING, host
 
 pytestmark = [

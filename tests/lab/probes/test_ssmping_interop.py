@@ -22,14 +22,14 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.losses import Losses
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.links.losses import Losses
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.ssmping_statistics import AnswerStatistics
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from tests.lab.specs import FLOODING, host_of_both
 
 pytestmark = [
@@ -54,11 +54,7 @@ needs_real = pytest.mark.skipif(
 
 
 def command(made: str, tool: str, *words: str) -> tuple[str, ...]:
-    return (
-        (tool, *words)
-        if made == REAL
-        else (sys.executable, "-m", "multicast_harness._internal.probes", tool, *words)
-    )
+    return (tool, *words) if made == REAL else (sys.executable, "-m", "_mcast_site.probes", tool, *words)
 
 
 class Process:

@@ -10,8 +10,8 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.plan.types.implementations import Made
 
+from _mcast.plan.types.implementations import Made
 from tests.lab import another_user
 from tests.lab.tool_plans import asmping, plan_with, tool
 
@@ -24,9 +24,9 @@ LIMIT_S = 20.0
 LAB = """\
 import pickle, signal, sys, tempfile
 from pathlib import Path
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.analysis.observations.model import Phase, ToolStatistics, ToolOutputLine
+from _mcast.engine.common.base import Options
+from _mcast.engine.netns import NetnsBackend
+from _mcast.analysis.observations.model import Phase, ToolStatistics, ToolOutputLine
 
 plan = pickle.loads(Path(sys.argv[1]).read_bytes())
 folder = Path(tempfile.mkdtemp())

@@ -6,12 +6,12 @@ import time
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.engine.netns.workloads import builtin_probe
-from multicast_harness._internal.engine.runner.backends import first_available
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
+from _mcast.engine.netns.workloads import builtin_probe
+from _mcast.engine.runner.backends import first_available
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from tests.lab.tool_plans import SNOOPS, Run, asmping, tool
 
 pytestmark = pytest.mark.lab

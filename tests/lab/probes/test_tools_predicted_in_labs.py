@@ -12,17 +12,17 @@ from dataclasses import replace
 from ipaddress import IPv4Address, ip_address
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ToolEnded, ToolStatistics
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner.backends import first_available
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
+from _mcast.analysis.observations.model import ToolEnded, ToolStatistics
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner.backends import first_available
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build_all
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from support.scenarios.probe_tools import probe_tool
 
 pytestmark = pytest.mark.lab

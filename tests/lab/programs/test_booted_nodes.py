@@ -8,13 +8,13 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError, LabError
+from _mcast.plan.build import build_all
+from multicast_harness import open_lab, run_scenario
 from support.scenarios.booted_sites import NO_COROSYNC, bridge, corosync_conf, write_site
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.xdist_group("booted")]

@@ -4,12 +4,12 @@ import shutil
 from pathlib import PurePath
 
 import pytest
-from multicast_harness import LabFailure, open_lab, run_scenario
-from multicast_harness._internal.analysis.observations.program_records import KILLED_WITH_PROCESS_1
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.common.programs import ProgramStartError
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.analysis.observations.program_records import KILLED_WITH_PROCESS_1
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.common.programs import ProgramStartError
+from _mcast.errors import ExitCode
+from multicast_harness import LabFailure, open_lab, run_scenario
 from support.fakes.images import write_archive
 from support.fakes.runnable_images import image_cache_in, program_layer
 

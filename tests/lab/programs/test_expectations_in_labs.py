@@ -1,10 +1,11 @@
 """A test sends the scenario's streams and evaluates expectations, which pass only on evidence."""
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.mininet import MininetBackend
+from _mcast.errors import HostError
 from multicast_harness import LabFailure, StepError, open_lab, scenario_from_data
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.mininet import MininetBackend
-from multicast_harness._internal.errors import HostError
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -5,6 +5,7 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
+
 from multicast_harness import LabFailure, ProgramStartError, open_lab, scenario_from_data
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]

@@ -8,10 +8,10 @@ import subprocess
 from pathlib import PurePath
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache as kernel_cache
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.kernels import cache as kernel_cache
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError
 from support.fakes.images import Entry, write_archive
 from support.fakes.runnable_images import program_layer
 from tests.lab import another_user

@@ -7,14 +7,14 @@ import sys
 from pathlib import PurePath
 
 import pytest
-from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.engine.common.programs import ProgramStartError
-from multicast_harness._internal.engine.control import client
-from multicast_harness._internal.engine.kernels import cache as kernel_cache
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.errors import ExitCode, HostError, ImageError, ScenarioError
-from multicast_harness._internal.testing.fixture.holding import hold
 
+from _mcast.engine.common.programs import ProgramStartError
+from _mcast.engine.control import client
+from _mcast.engine.kernels import cache as kernel_cache
+from _mcast.engine.runner import backends, plan_file
+from _mcast.errors import ExitCode, HostError, ImageError, ScenarioError
+from _mcast.testing.fixture.holding import hold
+from multicast_harness import open_lab, run_scenario
 from support.fakes.images import write_archive
 from support.fakes.runnable_images import image_cache_in, program_layer, write_root
 from tests.lab import another_user

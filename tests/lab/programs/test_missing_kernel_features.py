@@ -3,8 +3,9 @@
 from dataclasses import replace
 
 import pytest
+
+from _mcast.engine.runner import kernel_features
 from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal.engine.runner import kernel_features
 
 pytestmark = pytest.mark.lab
 

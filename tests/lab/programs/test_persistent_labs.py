@@ -17,12 +17,12 @@ from contextlib import closing, nullcontext
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.net.wire import pcap
 
+from _mcast.engine.kernels import cache
+from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.runner import backends
+from _mcast.errors import ExitCode, HostError
+from _mcast.net.wire import pcap
 from tests.lab.killed_lab_daemons import two_users
 
 pytestmark = pytest.mark.lab

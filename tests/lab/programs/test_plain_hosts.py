@@ -7,9 +7,9 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.mininet import MininetBackend
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.mininet import MininetBackend
+from _mcast.errors import HostError
 from tests.lab import another_user
 from tests.lab.programs.hand_built import ALWAYS, DIFFERENCES, LAYOUTS, compare
 

@@ -7,9 +7,9 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from multicast_harness import ExitCode, open_lab, run_scenario, scenario_from_data
-from multicast_harness._internal.engine.common.package_folders import find_package_folders
 
+from _mcast.engine.common.package_folders import find_package_folders
+from multicast_harness import ExitCode, open_lab, run_scenario, scenario_from_data
 from tests.lab import another_user
 
 pytestmark = pytest.mark.lab

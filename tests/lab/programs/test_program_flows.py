@@ -6,14 +6,14 @@ import sys
 from contextlib import contextmanager
 
 import pytest
-from multicast_harness import explain, open_lab, run_scenario
-from multicast_harness._internal.analysis.explanation.programs.losses import find_losses
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ArgumentError, LabError
-from multicast_harness._internal.net.wire import pcap
 
+from _mcast.analysis.explanation.programs.losses import find_losses
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ArgumentError, LabError
+from _mcast.net.wire import pcap
+from multicast_harness import explain, open_lab, run_scenario
 from support.fakes.runnable_images import image_cache_in, program_layer, write_root
 from support.scenarios import feed
 from support.scenarios.booted_sites import NO_COROSYNC, write_site

@@ -3,6 +3,7 @@
 import sys
 
 import pytest
+
 from multicast_harness import open_lab
 
 pytestmark = pytest.mark.lab

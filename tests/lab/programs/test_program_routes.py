@@ -3,8 +3,9 @@
 import sys
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
 from multicast_harness import open_lab, scenario_from_data
-from multicast_harness._internal.assumptions import AssumptionCode
 
 pytestmark = pytest.mark.lab
 

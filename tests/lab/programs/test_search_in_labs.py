@@ -6,14 +6,15 @@ import os
 from contextlib import suppress
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.engine.common import environment
+from _mcast.engine.common.programs import TimeStalledError
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode
+from _mcast.search.faults.expectations import ScenarioSubject
+from _mcast.search.faults.schedule import Fault
 from multicast_harness import Budget, Faults, LabFailure, build, load, open_lab, replay_faults, search_faults
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.common import environment
-from multicast_harness._internal.engine.common.programs import TimeStalledError
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.search.faults.expectations import ScenarioSubject
-from multicast_harness._internal.search.faults.schedule import Fault
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -10,12 +10,13 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+
+from _mcast.engine.common.programs import ProgramStartError
+from _mcast.engine.runner import stored_runs
+from _mcast.errors import LabError
+from _mcast.plan.live_steps import StepError
+from _mcast.testing.fixture import LabFailure, open_lab
 from multicast_harness import run_scenario
-from multicast_harness._internal.engine.common.programs import ProgramStartError
-from multicast_harness._internal.engine.runner import stored_runs
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.testing.fixture import LabFailure, open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -1,10 +1,11 @@
 """A lab in virtual time has the memory that the user specifies, and reports a lack of it."""
 
 import pytest
+
+from _mcast.engine.runner import backends
+from _mcast.engine.virtual.memory import SIZE_VARIABLE
+from _mcast.errors import HostError, LabError
 from multicast_harness import open_lab
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.virtual.memory import SIZE_VARIABLE
-from multicast_harness._internal.errors import HostError, LabError
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow]
 SCENARIO = """\

@@ -4,9 +4,9 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Ended
-from multicast_harness._internal.analysis.observations.record import read
 
+from _mcast.analysis.observations.model import Ended
+from _mcast.analysis.observations.record import read
 from support.processes.terminal import Terminal
 
 pytestmark = pytest.mark.lab

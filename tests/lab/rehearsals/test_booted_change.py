@@ -1,11 +1,11 @@
 """A change is checked by booting its hosts."""
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.engine.runner import backends
+from _mcast.errors import ExitCode, HostError
+from _mcast.plan.build import build_all
+from multicast_harness import rehearse
 from support.changes.booted_changes import FIX, write_cluster
 from support.scenarios.booted_sites import write_site
 

@@ -4,13 +4,13 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.errors import ExitCode, HostRefusedError
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.rollouts.rehearsal import rehearser
 
+from _mcast.errors import ExitCode, HostRefusedError
+from _mcast_site.changes.needs.delivery import ConnectionOutcome
+from _mcast_site.changes.needs.multicast import MulticastDelivery
+from _mcast_site.replica.scenario_runs import ScenarioRuns
+from _mcast_site.rollouts.rehearsal import rehearser
+from multicast_harness import rehearse
 from support.sites.multicast_sites import with_querier
 
 pytestmark = [

@@ -4,10 +4,10 @@ import json
 import shutil
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.rollouts.rehearsal.scenario import RehearsalScenario
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.rollouts.rehearsal.scenario import RehearsalScenario
 from support.sites.partial_sites import write_unused_vlan
 from support.sites.switch_effect_sites import SINGLE
 

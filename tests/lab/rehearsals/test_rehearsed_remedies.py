@@ -3,8 +3,8 @@
 import shutil
 
 import pytest
-from multicast_harness import rehearse
 
+from multicast_harness import rehearse
 from support.changes.remedies import REMEDIES
 
 pytestmark = [

@@ -3,13 +3,13 @@
 import shutil
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.plan.types.live_ports import PortStatus
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast_site.ingest.site_network.wiring import Card
+from multicast_harness import rehearse
 from support.sites.collected_sites import (
     DOWN,
     INTERFACES,

@@ -3,9 +3,9 @@
 import shutil
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import TreeTranscriber
 
+from _mcast_site.ingest.draft.switches.spanning_tree import TreeTranscriber
+from multicast_harness import rehearse
 from support.sites import switch_effect_sites as sites
 from support.sites.generated_sites import Site
 from support.sites.switch_effect_sites import BOND, SINGLE, catalyst, nexus, routeros

@@ -7,12 +7,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness import ExitCode, diagnose_case, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ImageError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import ImageError
+from _mcast.plan.build import build_all
+from multicast_harness import ExitCode, diagnose_case, rehearse
 from support.sites.collected_sites import write_site
 
 pytestmark = [

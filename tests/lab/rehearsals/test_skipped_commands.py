@@ -3,12 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner import backends
+from _mcast.errors import ExitCode, HostError
+from _mcast.plan.build import build_all
+from multicast_harness import check_change
 from support.changes.booted_changes import RULES, write_cluster
 from support.scenarios.booted_sites import write_site
 

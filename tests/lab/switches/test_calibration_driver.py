@@ -3,15 +3,15 @@
 from random import Random
 
 import pytest
-from multicast_harness._internal.engine.netns.external.cabling_check import check_cabling
-from multicast_harness._internal.engine.netns.external.survey import Survey
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.net.protocols.dialect import is_general_query
-from multicast_harness._internal.testing.calibration.bench import Bench
-from multicast_harness._internal.testing.calibration.driver import run_procedure
-from multicast_harness._internal.testing.calibration.procedure import Procedure, Stage
 
+from _mcast.engine.netns.external.cabling_check import check_cabling
+from _mcast.engine.netns.external.survey import Survey
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import ArgumentError
+from _mcast.net.protocols.dialect import is_general_query
+from _mcast.testing.calibration.bench import Bench
+from _mcast.testing.calibration.driver import run_procedure
+from _mcast.testing.calibration.procedure import Procedure, Stage
 from support.fakes.staging_switch import bench, unchecked_ports
 
 pytestmark = [

@@ -15,22 +15,17 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    FilterMode,
-    SourceFilter,
-    Unregistered,
-)
-from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, Lookup
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire.membership import Address
 
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Unregistered
+from _mcast.net.protocols.snooping_config import ForwardingSettings, Lookup
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire.membership import Address
 from tests.lab.read_back import ReadablePlane
 from tests.lab.stage import LONG_OPTIONS, MARK, ROUTER_ALERT, Stage, frame, icmpv6, mac_of, stage
 

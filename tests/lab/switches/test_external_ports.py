@@ -10,19 +10,19 @@ from contextlib import closing
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness import open_lab
-from multicast_harness._internal.engine.netns.external import cabling_check, preflight
-from multicast_harness._internal.engine.netns.external import ports as module
-from multicast_harness._internal.engine.netns.external.cabling_check import CablingError, check_cabling
-from multicast_harness._internal.engine.netns.external.ports import Loss, open_ports, receive_frames
-from multicast_harness._internal.engine.netns.external.survey import Survey
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ArgumentError, HostError
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire import ethernet, igmp
-from multicast_harness._internal.net.wire.membership import Query, Report
 
+from _mcast.engine.netns.external import cabling_check, preflight
+from _mcast.engine.netns.external import ports as module
+from _mcast.engine.netns.external.cabling_check import CablingError, check_cabling
+from _mcast.engine.netns.external.ports import Loss, open_ports, receive_frames
+from _mcast.engine.netns.external.survey import Survey
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.errors import ArgumentError, HostError
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire import ethernet, igmp
+from _mcast.net.wire.membership import Query, Report
+from multicast_harness import open_lab
 from support.fakes.staging_switch import bench, unchecked_ports
 from tests.lab.another_user import NOBODY
 
@@ -36,8 +36,8 @@ OTHER_MAC = bytes.fromhex("525400123456")
 ARP = b"\xff" * 6 + OTHER_MAC + b"\x08\x06" + bytes(46)
 PRINT_PROBLEMS = """
 import sys
-from multicast_harness._internal.engine.netns.external.eligibility import eligible_interfaces
-from multicast_harness._internal.errors import HarnessError
+from _mcast.engine.netns.external.eligibility import eligible_interfaces
+from _mcast.errors import HarnessError
 for name in sys.argv[1:]:
     try:
         print(eligible_interfaces([name]))

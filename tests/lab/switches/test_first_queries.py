@@ -3,11 +3,12 @@
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 pytestmark = pytest.mark.lab
 

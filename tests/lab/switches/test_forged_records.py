@@ -7,9 +7,10 @@ import json
 from itertools import product
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.dispatch import observe
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.dispatch import observe
+from _mcast.plan.build import build_all
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 

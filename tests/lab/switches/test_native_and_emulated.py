@@ -17,17 +17,10 @@ from pathlib import Path
 import hypothesis.strategies as st
 import pytest
 from hypothesis import HealthCheck, Phase, given, note, settings
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
 
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
 from tests.lab.side_by_side import GROUPS, LINK_LOCAL, Ask, Cable, Network, Say, Step, side_by_side
 
 pytestmark = [

@@ -14,18 +14,18 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Leave, Query, Report
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import End
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.netns.network.devices import Devices
+from _mcast.engine.netns.recording.clock import Clock
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Leave, Query, Report
+from _mcast.plan.build import build
+from _mcast.plan.types.model import End
+from _mcast.scenario.loader import load
 from tests.lab import another_user
 from tests.lab.side_by_side import GROUPS, STRANGER, Network, Say, World
 
@@ -181,11 +181,11 @@ expect: [{deliver: one, result: none}]
 LAB = """\
 import sys, tempfile
 from pathlib import Path
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.analysis.observations.model import Phase
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+from _mcast.engine.common.base import Options
+from _mcast.engine.netns import NetnsBackend
+from _mcast.analysis.observations.model import Phase
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 plan = build(load(Path(sys.argv[1])).variants[0])
 def emit(record):

@@ -1,8 +1,8 @@
 """The kernel drops the queries that a bridge sends from its host's address, as the model does."""
 
 import pytest
-from multicast_harness import run_scenario
 
+from multicast_harness import run_scenario
 from support.scenarios.own_bridge_querier import MEASURED, write_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]

@@ -1,11 +1,12 @@
 """Blocking ports, topology changes and loops in real network namespaces."""
 
 import pytest
+
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import FILE_NAME, read
+from _mcast.analysis.verdicts.judge import Status
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.record import FILE_NAME, read
-from multicast_harness._internal.analysis.verdicts.judge import Status
 
 pytestmark = pytest.mark.lab
 

@@ -4,18 +4,18 @@ import json
 import subprocess
 
 import pytest
-from multicast_harness import run_scenario, scenario_from_data
-from multicast_harness._internal import cli
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns.external import cabling_check, ports
-from multicast_harness._internal.engine.netns.external.cabling_check import CablingError
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.runner.events import PhaseEntered
-from multicast_harness._internal.engine.runner.stored_runs import load
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.reporting.text import outcomes
 
+from _mcast import cli
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.netns.external import cabling_check, ports
+from _mcast.engine.netns.external.cabling_check import CablingError
+from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.runner.events import PhaseEntered
+from _mcast.engine.runner.stored_runs import load
+from _mcast.errors import ExitCode, HostError
+from _mcast.reporting.text import outcomes
+from multicast_harness import run_scenario, scenario_from_data
 from support.fakes.staging_switch import bench
 
 pytestmark = [

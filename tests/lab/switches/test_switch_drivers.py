@@ -12,25 +12,25 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode, Record, TableUpdate
-from multicast_harness._internal.engine.netns.linux import netlink
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
-from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.net.protocols.causes import CauseKind
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import Lookup, SnoopingConfig, TopologyChange
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import GroupRecord, Query, RecordReport, RecordType
-from multicast_harness._internal.net.wire.pim import Hello, hello_frame
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import PlanSwitch
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.observations.model import Igmp, Mode, Record, TableUpdate
+from _mcast.engine.netns.linux import netlink
+from _mcast.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
+from _mcast.engine.netns.linux.userns import has_capabilities
+from _mcast.engine.netns.network.devices import Devices
+from _mcast.engine.netns.recording.clock import Clock
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.net.protocols.causes import CauseKind
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import Lookup, SnoopingConfig, TopologyChange
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import GroupRecord, Query, RecordReport, RecordType
+from _mcast.net.wire.pim import Hello, hello_frame
+from _mcast.plan.build import build
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import PlanSwitch
+from _mcast.scenario.loader import load
 from tests.lab.stage import Stage, frame
 
 pytestmark = [

@@ -7,21 +7,16 @@ import shlex
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.audit.failures import SiteComponents, pairs_of
-from multicast_harness._internal.search.audit.model import (
-    AuditStatus,
-    FailureImpact,
-    FailureTrial,
-    RemedyKind,
-    Severity,
-)
-from multicast_harness._internal.search.audit.reduction import read_site
-from multicast_harness._internal.search.audit.remedies import Adviser
-from multicast_harness._internal.search.audit.run import audit
-from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.scenario.loader import load
+from _mcast.search.failures.components import SiteComponents, pairs_of
+from _mcast.verdict import Claim, Context, can_hide_failure
+from _mcast_site.search.audit.model import AuditStatus, FailureImpact, FailureTrial, RemedyKind, Severity
+from _mcast_site.search.audit.reduction import read_site
+from _mcast_site.search.audit.remedies import Adviser
+from _mcast_site.search.audit.run import audit
 
 SWITCHES = "switches: {sw: {count: 2, profile: class-d}}"
 TWO_LINKS = "transport: knet, links: [eth0, eth1], fencing: proxmox"

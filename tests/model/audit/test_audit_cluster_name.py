@@ -4,7 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
+
+from _mcast.cli import execute
 
 SITE = str(Path(__file__).parents[3] / "examples" / "proxmox-ve" / "running")
 

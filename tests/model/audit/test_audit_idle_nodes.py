@@ -3,15 +3,15 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.ingest.draft.text import scenario_text
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.valid_draft import draft_site
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.variant_merging import BASE
-from multicast_harness._internal.search.audit.reduction import read_site
-from multicast_harness._internal.search.audit.run import audit
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.scenario.loader import load
+from _mcast.scenario.variant_merging import BASE
+from _mcast_site.ingest.draft.text import scenario_text
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.valid_draft import draft_site
+from _mcast_site.search.audit.reduction import read_site
+from _mcast_site.search.audit.run import audit
 from tests.recordings import extract
 
 pytestmark = pytest.mark.slow

@@ -4,14 +4,14 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.audit.failure_types import FailureKind
-from multicast_harness._internal.search.audit.model import AuditStatus, Severity
-from multicast_harness._internal.search.audit.run import audit
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast.search.failures.model import FailureKind
+from _mcast_site.search.audit.model import AuditStatus, Severity
+from _mcast_site.search.audit.run import audit
 from tests.model.audit.catalyst_site import CATALYST, COROSYNC, FAST, HOST, NODE, PORT
 
 FILE = Path("site.scenario.yaml")

@@ -4,11 +4,11 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.search import find_fixes
 
+from _mcast.cli import execute
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.search.fix.search import find_fixes
 from tests.model.audit.catalyst_site import CATALYST, COROSYNC, FAST, HOST, NODE, PORT
 
 pytestmark = pytest.mark.slow

@@ -9,14 +9,15 @@ from itertools import combinations, islice
 from pathlib import Path
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.engine.common.programs import TimeStalledError
+from _mcast.errors import ExitCode
+from _mcast.search.faults.generation import Generator
+from _mcast.search.faults.loop import Search
+from _mcast.search.faults.schedule import Trial, save_schedule, timeline
+from _mcast.search.faults.space import KINDS, Choice, FaultSpace
 from multicast_harness import ArgumentError, Budget, Faults, HostError, LabError, SearchResult, build, load
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.common.programs import TimeStalledError
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.search.faults.generation import Generator
-from multicast_harness._internal.search.faults.loop import Search
-from multicast_harness._internal.search.faults.schedule import Trial, save_schedule, timeline
-from multicast_harness._internal.search.faults.space import KINDS, Choice, FaultSpace
 
 SCENARIO = """\
 scenario: A stream that must recover

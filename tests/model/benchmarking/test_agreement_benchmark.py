@@ -1,10 +1,10 @@
 """The case generator and the comparison of ``benchmarks/agreement/cluster_agreement.py``."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterQuorum
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.observations.model import ClusterFormed, ClusterQuorum
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 from benchmarks.agreement.cluster_agreement import write_scenario
 from benchmarks.agreement.cluster_agreement_cases.comparison import compare, compare_random, trace
 from benchmarks.agreement.cluster_agreement_cases.generator import generate

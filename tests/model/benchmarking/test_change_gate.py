@@ -6,8 +6,8 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
 
+from _mcast.cli import execute
 from benchmarks.accuracy.change_gate import DEFAULT_SEED, Result, main, run_case, unmet_requirements
 from support.changes.labelled_edits.cases import every_edit, generate, make_case
 from support.changes.labelled_edits.sites import EDITS, PLATFORMS

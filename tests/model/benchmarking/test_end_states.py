@@ -4,9 +4,9 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from multicast_harness._internal.changes.change_check.losses import PossibleLoss
-from multicast_harness._internal.rollouts.rehearsal import end_state
 
+from _mcast_site.changes.change_check.losses import PossibleLoss
+from _mcast_site.rollouts.rehearsal import end_state
 from benchmarks.agreement.end_states import compare, list_cases, main
 
 pytestmark = pytest.mark.slow

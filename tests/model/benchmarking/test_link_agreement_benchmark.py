@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 import yaml
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
 from benchmarks.agreement.link_agreement_cases.comparison import (
     ANY_FLOW,
     Ending,

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.scenario.loader import load
 from benchmarks.agreement import single_defaults
 from benchmarks.agreement.strict_mode import bundled_variants, generated_variants, measure
 

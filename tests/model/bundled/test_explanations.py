@@ -3,10 +3,10 @@
 import re
 
 import pytest
-from multicast_harness._internal.analysis.explanation import HopKind, explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.judge import judge
 
+from _mcast.analysis.explanation import HopKind, explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import judge
 from support.scenarios.blamed_causes import check_fault_cause
 from support.scenarios.explanation_claims import contradicted_claims
 from support.scenarios.predicted import plan_of, records_of

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import judge, overall
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import Prediction, predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.search.fix.search import apply_changes, meets_expectations
 
+import multicast_harness as mcast
+from _mcast.analysis.verdicts.judge import judge, overall
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import Prediction, predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast.scenario.model import VariantRole
+from _mcast_site.search.fix.search import apply_changes, meets_expectations
 from tests.model.shipped import PLANS, by_file, folder_of_plans, records
 
 

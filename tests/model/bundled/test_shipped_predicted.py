@@ -9,13 +9,13 @@ from __future__ import annotations
 from itertools import product
 
 import pytest
-from multicast_harness import load_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.review.checks import with_review
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.verdict.acceptance import unaccepted
 
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.review.checks import with_review
+from _mcast.scenario.model import VariantRole
+from _mcast.verdict.acceptance import unaccepted
+from multicast_harness import load_scenario
 from support.scenarios.contradictions import undetected_contradictions
 from tests.model.shipped import PLANS, records, together
 

@@ -4,16 +4,16 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.ingest.host_systems import host_system
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.replica.plans import DEFAULT_MEMBERSHIP_S
-from multicast_harness._internal.rollouts.boot_check import gaps, workflow
-from multicast_harness._internal.rollouts.boot_check.image_choice import BASE_PACKAGES
-from multicast_harness._internal.site.scripts.boot_software import missing_programs, needed_software
 
+from _mcast.config.boot_software import missing_programs, needed_software
+from _mcast.errors import LabError
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.ingest.host_systems import host_system
+from _mcast_site.ingest.load import load_site
+from _mcast_site.replica.plans import DEFAULT_MEMBERSHIP_S
+from _mcast_site.rollouts.boot_check import gaps, workflow
+from _mcast_site.rollouts.boot_check.image_choice import BASE_PACKAGES
+from multicast_harness import check_change
 from support.changes.booted_changes import RULES, write_cluster
 from support.scenarios.booted_sites import bridge, corosync_conf
 

@@ -6,27 +6,27 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.health.measurement import RunHealth
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.output import write_output_folder
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.rollouts.boot_check import gaps, image_choice, scripts, workflow
-from multicast_harness._internal.rollouts.boot_check.measurement import BootMeasurement
-from multicast_harness._internal.rollouts.boot_check.scenario import BootScenario
-from multicast_harness._internal.rollouts.boot_check.skipped_commands import SAME_CONDITIONS
-from multicast_harness._internal.rollouts.rehearsal.coverage import obstacles
-from multicast_harness._internal.rollouts.rehearsal.page import format_page
 
+from _mcast.analysis.observations.boots import BootError
+from _mcast.analysis.observations.history import History
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast.output import write_output_folder
+from _mcast.plan.build import build_all
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.line_diff import BOOT_REMEDY
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.health.measurement import RunHealth
+from _mcast_site.health.symptom import Symptom, View
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.rollouts.boot_check import gaps, image_choice, scripts, workflow
+from _mcast_site.rollouts.boot_check.measurement import BootMeasurement
+from _mcast_site.rollouts.boot_check.scenario import BootScenario
+from _mcast_site.rollouts.boot_check.skipped_commands import SAME_CONDITIONS
+from _mcast_site.rollouts.rehearsal.coverage import obstacles
+from _mcast_site.rollouts.rehearsal.page import format_page
+from multicast_harness import check_change, rehearse
 from support.changes.booted_changes import CLOSED, FIX, RULES, write_cluster
 from support.scenarios.booted_sites import corosync_conf
 from support.scenarios.system_image import SYSTEM_IMAGE

@@ -1,11 +1,11 @@
 """The instructions and the rehearsal of a fix that enables the switch port of a node."""
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import SummarisedRequirement
-from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
 
+from _mcast_site.ingest.load import load_site
+from _mcast_site.rollouts.procedures.instructions.requirements import SummarisedRequirement
+from _mcast_site.rollouts.procedures.prediction import predict_instructions
+from multicast_harness import rehearse
 from support.sites.collected_sites import INTERFACES, NO_CARRIER, NODES, interfaces_file, listings, write_site
 
 pytestmark = pytest.mark.slow

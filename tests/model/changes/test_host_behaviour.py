@@ -3,13 +3,13 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.plan.build import build_all
+from _mcast.verdict import Claim, Context, can_hide_failure
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import check_change
 from tests.model.audit.catalyst_site import NODE
 
 pytestmark = pytest.mark.slow

@@ -1,16 +1,16 @@
 """Kernel settings, NAT and bridge rules withhold a pass only where they can affect a need."""
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.predicted_health import early_nodes, translating_nodes
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import HostCommands, SiteChange
 
+from _mcast.errors import ExitCode
+from _mcast_site.case.site_needs import SiteNeeds
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.predicted_health import early_nodes, translating_nodes
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import HostCommands, SiteChange
+from multicast_harness import check_change, rehearse
 from support.sites.collected_sites import (
     INTERFACES,
     NODES,

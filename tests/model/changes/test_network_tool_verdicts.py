@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from multicast_harness import check_change
 from tests.model.audit.catalyst_site import COROSYNC, FAST, NODE, PORT
 
 pytestmark = pytest.mark.slow

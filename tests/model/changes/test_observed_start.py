@@ -4,18 +4,15 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.start_state.start_comparison import (
-    agrees_with_evidence,
-    start_mismatches,
-)
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.start_state.start_comparison import agrees_with_evidence, start_mismatches
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.health.symptom import Symptom, View
+from _mcast_site.ingest.load import load_site
+from multicast_harness import check_change, rehearse
 from support.sites.collected_sites import (
     DOWN,
     INTERFACES,

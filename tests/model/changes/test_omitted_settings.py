@@ -1,8 +1,8 @@
 """A second corosync link on hosts whose network files lack a line."""
 
 import pytest
-from multicast_harness import check_change, rehearse
 
+from multicast_harness import check_change, rehearse
 from support.changes.rollouts.rollouts import ROLLOUTS
 
 pytestmark = pytest.mark.slow

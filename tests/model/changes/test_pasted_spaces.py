@@ -5,11 +5,12 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast_site.api.importing import imported_text
+from _mcast_site.changes.planned.origin import without_origin
+from _mcast_site.ingest.load import load_site
+from _mcast_site.site_options import SiteOptions
 from multicast_harness import check_change, rehearse
-from multicast_harness._internal.api.importing import imported_text
-from multicast_harness._internal.changes.planned.origin import without_origin
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site_options import SiteOptions
 
 pytestmark = pytest.mark.slow
 

@@ -1,9 +1,9 @@
 """Proxmox VE installs interfaces.new at the next boot, so a change check must evaluate that file."""
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from multicast_harness import check_change
 from support.changes.booted_changes import RULES, write_cluster
 
 INTERFACES = "n1/etc/network/interfaces"

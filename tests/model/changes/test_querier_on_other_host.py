@@ -1,8 +1,8 @@
 """``check-change`` simulates the querier on the bridge of a host that is not a cluster node."""
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.sites.generated_sites import Site
 
 pytestmark = pytest.mark.slow

@@ -1,8 +1,8 @@
 """A port that is reassigned to a node no longer needs the settings of its previous device."""
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.sites.switch_effect_sites import catalyst, write_site
 
 PORT = (

@@ -4,19 +4,19 @@ import json
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.membership_filters import membership_filter
-from multicast_harness._internal.changes.needs.start_state.start_comparison import agrees_with_evidence
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.scenario import _group_address_arguments
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.membership_filters import membership_filter
+from _mcast_site.changes.needs.start_state.start_comparison import agrees_with_evidence
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, HostCommands, SiteChange
+from _mcast_site.rollouts.rehearsal.host_links import host_table
+from _mcast_site.rollouts.rehearsal.scenario import _group_address_arguments
+from multicast_harness import check_change, rehearse
 from support.sites.collected_sites import (
     DOWN,
     INTERFACES,

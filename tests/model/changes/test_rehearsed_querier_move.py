@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness import check_change, rehearse
 
+from multicast_harness import check_change, rehearse
 from support.changes.remedies import REMEDIES
 
 

@@ -1,8 +1,8 @@
 """``check-change --require-healthy`` tells each multicast remedy from its mistaken version."""
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.changes.remedies import REMEDIES
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("remedy", REMEDIES, ids=lambda remedy: remedy.name)]

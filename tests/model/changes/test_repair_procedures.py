@@ -3,19 +3,19 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.predicted_health import predict_pattern, translating_nodes
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.health.comparison import PROGRESS
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import with_outsiders_stopped
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.site.changes import HostCommands, SiteChange
 
+from _mcast_site.case.site_needs import SiteNeeds
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.predicted_health import predict_pattern, translating_nodes
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.health.comparison import PROGRESS
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import HostCommands, SiteChange
+from _mcast_site.rollouts.procedures.ordering.procedures import with_outsiders_stopped
+from _mcast_site.rollouts.procedures.ordering.search import Goal
+from _mcast_site.rollouts.procedures.ordering.syntax import StepParser
+from multicast_harness import diagnose_case, rehearse, write_fix
 from support.sites.collected_sites import DOWN, INTERFACES, interfaces_file, listings, write_site
 
 pytestmark = pytest.mark.slow

@@ -5,6 +5,14 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast import cli
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.changes.planned.origin import apply_to_origin
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import SettingKey, SiteChange, SwitchCommands
+from _mcast_site.site_options import SiteOptions
 from multicast_harness import (
     ArgumentError,
     ExitCode,
@@ -17,13 +25,6 @@ from multicast_harness import (
     rehearse,
     write_fix,
 )
-from multicast_harness._internal import cli
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.origin import apply_to_origin
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import SettingKey, SiteChange, SwitchCommands
-from multicast_harness._internal.site_options import SiteOptions
 
 pytestmark = pytest.mark.slow
 

@@ -4,9 +4,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from multicast_harness import check_change, rehearse
 from support.sites.generated_sites import Site
 
 pytestmark = pytest.mark.slow

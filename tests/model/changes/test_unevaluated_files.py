@@ -1,10 +1,10 @@
 """A hook or a file that the prediction does not evaluate decides nothing."""
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY, UninstalledFile
-from multicast_harness._internal.rollouts.rehearsal.end_state import end_state_report
 
+from _mcast_site.changes.change_check.line_diff import BOOT_REMEDY, UninstalledFile
+from _mcast_site.rollouts.rehearsal.end_state import end_state_report
+from multicast_harness import check_change, rehearse
 from support.changes.host_fixes import (
     CLOSED_FIREWALL,
     DROPPED_QUERIES,

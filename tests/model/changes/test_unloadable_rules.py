@@ -3,9 +3,10 @@
 import json
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 
 def table(declaration, rule=""):

@@ -6,8 +6,8 @@ import re
 import shutil
 
 import pytest
-from multicast_harness import check_change, rehearse
 
+from multicast_harness import check_change, rehearse
 from support.changes.layout_changes.generator import generate
 from support.sites.layouts import LAYOUTS, NAMES
 

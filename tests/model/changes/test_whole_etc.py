@@ -4,11 +4,11 @@ import json
 import shutil
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.boot_check.disks import read_disks
 
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.load import load_site
+from _mcast_site.rollouts.boot_check.disks import read_disks
 from support.properties.answers import FAILED, PASSED, UNVERIFIED, check_change, mcast
 from support.properties.whole_etc import SECRET, add_host_files
 from support.sites.editing import Files

@@ -1,8 +1,8 @@
 """The report on a failed cluster traces the faulty path and uses the names from the configuration."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
+from _mcast.analysis.verdicts.judge import Status, judge
 from support.scenarios.predicted import plan_of, records_of
 
 HEAD = "scenario: A cluster\nsource: a test\nspeed: 30\nduration: 20s\n"

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.assumptions import AssumptionCode
 from support.scenarios.predicted import plan_of, records_of
 
 IPV6 = "ring0_addr: 2001:db8::{}"

@@ -6,12 +6,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.analysis.verdicts.cluster_periods import first_difference_s
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.errors import ScenarioError
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.analysis.verdicts.cluster_periods import first_difference_s
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.errors import ScenarioError
 from support.scenarios import predicted
 
 SCENARIO = """\

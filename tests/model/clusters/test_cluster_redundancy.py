@@ -1,7 +1,8 @@
 """A cluster that has lost its redundancy never passes silently, and a cause names the decisive fact."""
 
 import pytest
-from multicast_harness._internal.cli import execute
+
+from _mcast.cli import execute
 
 SCENARIO = """\
 scenario: redundancy

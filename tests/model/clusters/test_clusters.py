@@ -3,12 +3,13 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 SCENARIO = """\
 scenario: a cluster

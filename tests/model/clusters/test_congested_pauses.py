@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import QueueLoad
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
+from _mcast.analysis.observations.model import QueueLoad
+from _mcast.analysis.verdicts.judge import Status, judge
 from support.scenarios.bundled import PLANS
 from tests.model.shipped import records
 

@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.cluster_startup import count_startup_messages
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterFormed
-from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.cluster_startup import count_startup_messages
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterFormed
+from _mcast.analysis.verdicts.crashes import RING_MERGE
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 
 HEAD = """\
 scenario: Clusters on one switch

@@ -1,13 +1,13 @@
 """The steps that restart, stop and start a node's cluster software."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history
-from multicast_harness._internal.engine.netns.persistent.live_limits import check_live_plan
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.plan.types.model import ActionKind
 
+from _mcast.analysis.verdicts.fencing import assess_cluster
+from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.engine.netns.persistent.live_limits import check_live_plan
+from _mcast.errors import ScenarioError
+from _mcast.plan.live_steps import StepError
+from _mcast.plan.types.model import ActionKind
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """

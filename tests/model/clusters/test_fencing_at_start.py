@@ -4,9 +4,10 @@ The expected outcomes for a single boot and for the default timeouts were observ
 """
 
 import pytest
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import FencingState
 from multicast_harness import predict
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.analysis.verdicts.model import FencingState
 
 SCENARIO = """\
 scenario: Two nodes

@@ -3,13 +3,13 @@
 import random
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.engine.model.change_notices import ChangeNotices
-from multicast_harness._internal.net.protocols.knet.link import Link
-from multicast_harness._internal.plan.knet_warnings import find_narrow_paths
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
 
+from _mcast.analysis.observations.model import ClusterLink, ClusterMtu
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.engine.model.change_notices import ChangeNotices
+from _mcast.net.protocols.knet.link import Link
+from _mcast.plan.knet_warnings import find_narrow_paths
+from _mcast.reporting.timeline.builder import build_timeline
 from support.scenarios.predicted import plan_of, records_of
 
 WHOLE = "{cluster: ring, at: 30s, ring: whole}"

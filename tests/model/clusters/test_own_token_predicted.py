@@ -1,9 +1,9 @@
 """With udp and udpu, a ring of one depends on the firewall rules for the loopback interface."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.engine.model.limits import refusals
 
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.engine.model.limits import refusals
 from support.scenarios.own_token_cases import FIREWALLS, scenario_text
 from support.scenarios.predicted import plan_of, records_of
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.observations.model import ToolEnded
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import ActionKind, Cast
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.observations.model import ToolEnded
+from _mcast.analysis.verdicts.fencing import assess_cluster
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import ActionKind, Cast
 from support.scenarios.predicted import history_of, plan_of, records_of
 
 SCENARIO = """

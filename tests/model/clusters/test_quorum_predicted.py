@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import judge_history
-from multicast_harness._internal.engine.netns.network.limits import refusals
-from multicast_harness._internal.net.protocols.quorum.qdevice import QDevice
-from multicast_harness._internal.reporting.timeline.builder import quorum_events
 
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.engine.netns.network.limits import refusals
+from _mcast.net.protocols.quorum.qdevice import QDevice
+from _mcast.reporting.timeline.builder import quorum_events
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """

@@ -3,12 +3,12 @@
 import json
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import judge_history
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.common.corosync_config import node_files
-from multicast_harness._internal.engine.model.limits import refusals
-from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
 
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.common.corosync_config import node_files
+from _mcast.engine.model.limits import refusals
+from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """

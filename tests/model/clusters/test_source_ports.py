@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
+from _mcast.analysis.verdicts.judge import Status, judge
 from support.scenarios.predicted import plan_of, records_of
 
 ESTABLISHED_ONLY = [

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast_site.ingest.outputs.read import read
 from support.scenarios.predicted import plan_of, records_of
 from support.sites.firewalled_cluster import PORT, cluster, probable
 

@@ -5,7 +5,8 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.model import (
     ClusterFormed,
     ClusterLost,
     ClusterQuorum,
@@ -13,10 +14,9 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolReplies,
     ToolStatistics,
 )
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.engine.model.simulation import Simulation
-from multicast_harness._internal.engine.runner import load
-
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.engine.model.simulation import Simulation
+from _mcast.engine.runner import load
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

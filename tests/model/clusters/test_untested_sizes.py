@@ -1,8 +1,8 @@
 """A size limit below netmtu is an assumption unless the cluster's packets exceed it."""
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
 
+from _mcast.engine.runner.predict import predict
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

@@ -1,10 +1,11 @@
 """The report and the runbook for a Nexus without a querier, which has just replaced another switch."""
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.reporting.text.colour import Painter
+from _mcast_site.case.presentation.text import case_lines
 from multicast_harness import diagnose_case, rehearse
-from multicast_harness._internal.case.presentation.text import case_lines
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.reporting.text.colour import Painter
 
 pytestmark = pytest.mark.slow
 

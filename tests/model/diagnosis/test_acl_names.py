@@ -4,6 +4,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 pytestmark = pytest.mark.slow

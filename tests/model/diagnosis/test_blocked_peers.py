@@ -4,13 +4,13 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.case.replica.scenario import omitted_rules
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts.hosts import ConfiguredInterface
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import FilePatch
 
+from _mcast.errors import ExitCode
+from _mcast_site.case.replica.scenario import omitted_rules
+from _mcast_site.facts.hosts import ConfiguredInterface
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch
+from multicast_harness import diagnose_case, rehearse, write_fix
 from support.sites.collected_sites import INTERFACES, interfaces_file, write_site
 
 pytestmark = pytest.mark.slow

@@ -1,10 +1,10 @@
 """A guess blocks a diagnosis only if it could be wrong, and the report then names the missing input."""
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.regression import NoScenarioError
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.case.regression import NoScenarioError
+from multicast_harness import diagnose_case
 from support.sites.pasted_sessions import CONF, KNET_CONF, NODES, interfaces, status, switch, write
 
 SPLIT = {f"status-{n}.txt": f"root@n{n}:~# corosync-quorumtool -s\n" + status(n, (1, 2)) for n in (1, 2)}

@@ -1,10 +1,10 @@
 """The querier of a node's bridge counts only in its own network, and a lasting ring shows that it works."""
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.changes.planned.description import changed_lines, saved_patches
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import find_local_querier_enabled
 
+from _mcast_site.changes.planned.description import changed_lines, saved_patches
+from _mcast_site.diagnosis.topics.multicast.switch_findings import find_local_querier_enabled
+from multicast_harness import diagnose_case
 from support.sites.collected_sites import INTERFACES, JOURNAL, NODES, corosync_conf, quorum_status, write_site
 from support.sites.recorded_interfaces import link
 

@@ -7,16 +7,16 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case import multicast_fixes
-from multicast_harness._internal.case.choice import create_ranking
-from multicast_harness._internal.changes.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, HostCommands
-from multicast_harness._internal.site.cluster import Transport
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import Transport
+from _mcast_site.case import multicast_fixes
+from _mcast_site.case.choice import create_ranking
+from _mcast_site.changes.needs.cluster_versions import resolve_clusters
+from _mcast_site.changes.planned.folder import planned_site
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import START_COROSYNC, FilePatch, HostCommands
+from multicast_harness import diagnose_case, rehearse, write_fix
 from support.sites.collected_sites import write_site
 
 pytestmark = pytest.mark.slow

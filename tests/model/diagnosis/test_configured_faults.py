@@ -4,9 +4,10 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.errors import ExitCode
+from _mcast_site.case.presentation.content import ReproductionStatus
 from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.case.presentation.content import ReproductionStatus
-from multicast_harness._internal.errors import ExitCode
 
 pytestmark = pytest.mark.slow
 

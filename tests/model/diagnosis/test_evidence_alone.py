@@ -2,9 +2,9 @@
 
 import pytest
 import yaml
-from multicast_harness import diagnose_case
-from multicast_harness._internal.case.regression import NoScenarioError
 
+from _mcast_site.case.regression import NoScenarioError
+from multicast_harness import diagnose_case
 from support.properties.evidence import (
     FIRST,
     FIX,

@@ -1,15 +1,15 @@
 """A diagnosis corrects or names the line that has caused a fault."""
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.planned.description import changed_lines, saved_patches
-from multicast_harness._internal.changes.planned.files import PlannedFiles
-from multicast_harness._internal.changes.planned.peer_files import peer_patches
-from multicast_harness._internal.diagnosis.topics.firewall.cited_rules import cited_rules
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.patches import apply_hunks
 
+from _mcast_site.case.site_needs import SiteNeeds
+from _mcast_site.changes.planned.description import changed_lines, saved_patches
+from _mcast_site.changes.planned.files import PlannedFiles
+from _mcast_site.changes.planned.peer_files import peer_patches
+from _mcast_site.diagnosis.topics.firewall.cited_rules import cited_rules
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.patches import apply_hunks
+from multicast_harness import diagnose_case
 from support.sites.collected_sites import (
     INTERFACES,
     NODES,

@@ -3,10 +3,10 @@
 import json
 from datetime import UTC, datetime, timedelta
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.errors import ExitCode
 
+import multicast_harness as mcast
+from _mcast.errors import ExitCode
 from tests.model.diagnosis.case_files import NODES, WHOLE, corosync_conf, quorumtool, switch, write_archive
 
 START = datetime(2025, 3, 3, 12, tzinfo=UTC)

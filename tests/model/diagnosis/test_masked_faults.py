@@ -5,18 +5,18 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.case import choice, simulation
-from multicast_harness._internal.case.change import propose
-from multicast_harness._internal.case.presentation.content import ReproductionStatus
-from multicast_harness._internal.case.regression import NoScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.search import is_healthy
-from multicast_harness._internal.site.changes import HostCommands
-from multicast_harness._internal.testing.scenario_data import scenario_sections
-from multicast_harness._internal.testing.trial import TimedBatch, TimeLimitError, edited
 
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast.testing.scenario_data import scenario_sections
+from _mcast.testing.trial import TimedBatch, TimeLimitError, edited
+from _mcast_site.case import choice, simulation
+from _mcast_site.case.change import propose
+from _mcast_site.case.presentation.content import ReproductionStatus
+from _mcast_site.case.regression import NoScenarioError
+from _mcast_site.model.changes import HostCommands
+from _mcast_site.search.fix.search import is_healthy
+from multicast_harness import diagnose_case
 from support.sites.collected_sites import NO_CARRIER, NODES, corosync_conf, listings, write_site
 from support.sites.symptom_sites import Fault, switch_file
 

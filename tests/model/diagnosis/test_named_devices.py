@@ -4,12 +4,13 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.case.attribution import changed_sites
-from multicast_harness._internal.case.forecast import Forecast, import_site, load_draft
-from multicast_harness._internal.case.repair import untested_repairs
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.plan.build import build
+
+from _mcast.plan.build import build
+from _mcast_site.case.attribution import changed_sites
+from _mcast_site.case.forecast import Forecast, import_site, load_draft
+from _mcast_site.case.repair import untested_repairs
+from _mcast_site.health.symptom import Symptom
+from _mcast_site.ingest.load import load_site
 
 pytestmark = pytest.mark.slow
 

@@ -7,26 +7,20 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import diagnose_case, write_fix
-from multicast_harness._internal.case.fix_variant import fixed_variant
-from multicast_harness._internal.case.forecast import (
-    SHORT_S,
-    import_site,
-    load_draft,
-    until,
-    without_guessed_snooping,
-)
-from multicast_harness._internal.case.presentation.content import LineKind
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.search import is_healthy
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange, SwitchCommands
-from multicast_harness._internal.testing.scenario_data import scenario_sections, variant_changes
-from multicast_harness._internal.testing.trial import TimedBatch
 
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast.testing.scenario_data import scenario_sections, variant_changes
+from _mcast.testing.trial import TimedBatch
+from _mcast_site.case.fix_variant import fixed_variant
+from _mcast_site.case.forecast import SHORT_S, import_site, load_draft, until, without_guessed_snooping
+from _mcast_site.case.presentation.content import LineKind
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, HostCommands, SiteChange, SwitchCommands
+from _mcast_site.search.fix.search import is_healthy
+from multicast_harness import diagnose_case, write_fix
 from support.changes.labelled_edits.cases import make_case
 from support.changes.labelled_edits.sites import PLATFORMS
 from support.sites.collected_sites import DOWN, NODES, corosync_conf, listings, write_site

@@ -4,19 +4,20 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.errors import ExitCode
+from _mcast.secrets import HIDDEN
+from _mcast_site.case.choice import _as_verified_proposal, choose_fix, create_ranking
+from _mcast_site.case.presentation.content import CaseFix
+from _mcast_site.case.proposals import Proposal
+from _mcast_site.case.site_needs import SiteNeeds
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.changes.planned.files import PlannedFiles
+from _mcast_site.changes.planned.peer_files import peer_patches
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import HostCommands, SiteChange
+from _mcast_site.model.patches import apply_hunks
 from multicast_harness import check_change, diagnose_case, rehearse, write_fix
-from multicast_harness._internal.case.choice import _as_verified_proposal, choose_fix, create_ranking
-from multicast_harness._internal.case.presentation.content import CaseFix
-from multicast_harness._internal.case.proposals import Proposal
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.files import PlannedFiles
-from multicast_harness._internal.changes.planned.peer_files import peer_patches
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.changes import HostCommands, SiteChange
-from multicast_harness._internal.site.patches import apply_hunks
 
 pytestmark = pytest.mark.slow
 

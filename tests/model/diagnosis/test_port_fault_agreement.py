@@ -7,8 +7,8 @@ import os
 import re
 
 import pytest
-from multicast_harness import diagnose_case, import_configurations, predict
 
+from multicast_harness import diagnose_case, import_configurations, predict
 from tests.model.diagnosis.generated_sites import generate
 
 SEEDS = int(os.environ.get("MCAST_AGREEMENT_SEEDS", "24"))

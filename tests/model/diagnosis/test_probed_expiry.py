@@ -1,9 +1,9 @@
 """An omping result that matches a membership timeout is reproduced without a switch configuration."""
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import diagnose_case
 from support.sites.pasted_sessions import CONF, NODES, write
 
 pytestmark = pytest.mark.slow

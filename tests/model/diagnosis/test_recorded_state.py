@@ -5,20 +5,20 @@ import shutil
 from dataclasses import replace
 
 import pytest
-from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.evidence import read_evidence
-from multicast_harness._internal.changes.needs.start_state import start_comparison
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
-from multicast_harness._internal.site.changes import FilePatch, SiteChange
-from multicast_harness._internal.site.patches import find_hunks
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.case.site_needs import SiteNeeds
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.evidence import read_evidence
+from _mcast_site.changes.needs.start_state import start_comparison
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, SiteChange
+from _mcast_site.model.patches import find_hunks
+from _mcast_site.rollouts.procedures.recorded_state import with_recorded_state
+from multicast_harness import diagnose_case, rehearse, write_fix
 from support.sites import collected_sites
 from support.sites.collected_sites import INTERFACES, NODES, WORKING, write_site
 

@@ -1,8 +1,8 @@
 """The summary of a case names every host that has a fault."""
 
-import multicast_harness as mcast
 import pytest
 
+import multicast_harness as mcast
 from tests.model.diagnosis.case_files import corosync_conf, quorumtool
 
 DROPS = "iptables-save\n*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp --dport 5405 -j DROP\nCOMMIT\n"

@@ -3,22 +3,22 @@
 import json
 from dataclasses import replace
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.inputs.written_fix import INDEX, FixIndex
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import lost_connections
-from multicast_harness._internal.changes.needs.predicted_health import predict_pattern
-from multicast_harness._internal.health.comparison import Aspect, Property
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.draft.measured_profiles import list_alternatives
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.replica.cluster_scenario import HEAVY_LOAD
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 
+import multicast_harness as mcast
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.inputs.written_fix import INDEX, FixIndex
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.cablings.stated_multicast import lost_connections
+from _mcast_site.changes.needs.predicted_health import predict_pattern
+from _mcast_site.health.comparison import Aspect, Property
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.draft.measured_profiles import list_alternatives
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
+from _mcast_site.replica.cluster_scenario import HEAVY_LOAD
+from _mcast_site.rollouts.rehearsal.host_links import host_table
 from support.sites.collected_sites import INTERFACES, interfaces_file, write_fix, write_site
 from support.sites.symptom_sites import Evidence, Fault, write_case
 

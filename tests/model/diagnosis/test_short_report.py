@@ -5,11 +5,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast.reporting.text.colour import Painter
+from _mcast_site.case.presentation.text import case_lines
 from multicast_harness import diagnose_case
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.presentation.text import case_lines
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text.colour import Painter
 
 pytestmark = pytest.mark.slow
 EXAMPLE = Path(__file__).parents[3] / "examples/querier"

@@ -3,21 +3,21 @@
 from dataclasses import replace
 from pathlib import Path
 
-import multicast_harness as mcast
 import pytest
 import yaml
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case import run, scenario_writer
-from multicast_harness._internal.case.regression import NoScenarioError
-from multicast_harness._internal.case.shrinking.check import observe_behaviour
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.testing.scenario_check import FailedCheckError
 
+import multicast_harness as mcast
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build, build_all
+from _mcast.scenario.source import parse, to_data
+from _mcast.testing.scenario_check import FailedCheckError
+from _mcast_site.case import run, scenario_writer
+from _mcast_site.case.regression import NoScenarioError
+from _mcast_site.case.shrinking.check import observe_behaviour
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
+from _mcast_site.health.observation import observe
 from support.sites.collected_sites import write_site
 from support.sites.symptom_sites import Evidence, Fault, switch_file, write_case
 

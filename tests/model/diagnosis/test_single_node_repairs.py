@@ -6,14 +6,14 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.name_resolution import name_findings
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
-from multicast_harness._internal.site.changes import AddressRemoval, KeyCopy
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.hosts.name_resolution import name_findings
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.model.changes import AddressRemoval, KeyCopy
+from _mcast_site.rollouts.procedures.instructions.model import CommandKind
+from multicast_harness import diagnose_case, rehearse, write_fix
 from support.sites import collected_sites
 from support.sites.collected_sites import NODES, corosync_conf, listings, write_site
 

@@ -3,22 +3,22 @@
 from dataclasses import replace
 from pathlib import Path
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.loss_trace import with_directions
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.start_state.start_comparison import agrees_with_evidence
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.health.comparison import Aspect
-from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.testing.trial import TimedBatch
 
+import multicast_harness as mcast
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build_all
+from _mcast.testing.trial import TimedBatch
+from _mcast_site.case.loss_trace import with_directions
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.start_state.start_comparison import agrees_with_evidence
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
+from _mcast_site.health.comparison import Aspect
+from _mcast_site.health.observation import observe
+from _mcast_site.ingest.load import load_site
 from support.sites.collected_sites import write_site
 from support.sites.symptom_sites import PHASES, Evidence, Fault, write_case
 

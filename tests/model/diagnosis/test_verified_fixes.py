@@ -5,25 +5,26 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.api import fixing
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.advice import advice_for
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.search.audit import run as audit_run
-from multicast_harness._internal.search.audit.model import RemedyKind
-from multicast_harness._internal.search.audit.remedies import Candidate
-from multicast_harness._internal.search.fix.candidates import candidate_changes
-from multicast_harness._internal.search.fix.cluster_guard import ClusterGuard
-from multicast_harness._internal.search.fix.result import LabProof
-from multicast_harness._internal.search.fix.search import apply_changes
+
+import multicast_harness as mcast
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast_site.api import fixing
+from _mcast_site.changes.advice import advice_for
+from _mcast_site.search.audit import run as audit_run
+from _mcast_site.search.audit.model import RemedyKind
+from _mcast_site.search.audit.remedies import Candidate
+from _mcast_site.search.fix.candidates import candidate_changes
+from _mcast_site.search.fix.cluster_guard import ClusterGuard
+from _mcast_site.search.fix.result import LabProof
+from _mcast_site.search.fix.search import apply_changes
 
 SWITCH = "switches: {sw1: {profile: class-d}}"
 SUSPECTED = f"""

@@ -1,10 +1,10 @@
 """Without a fix, the model still attributes a failing corosync link to the node in the wrong VLAN."""
 
 import pytest
-from multicast_harness import import_configurations
-from multicast_harness._internal.case.attribution import UNCLASSIFIED, explained_causes
-from multicast_harness._internal.plan.build import build
 
+from _mcast.plan.build import build
+from _mcast_site.case.attribution import UNCLASSIFIED, explained_causes
+from multicast_harness import import_configurations
 from support.sites.pasted_sessions import KNET_CONF, NODES, write
 
 

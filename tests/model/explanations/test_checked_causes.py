@@ -1,8 +1,9 @@
 """An explanation names a cause only if it has checked that cause."""
 
 import pytest
+
+from _mcast.analysis.explanation import HopKind
 from multicast_harness import explain
-from multicast_harness._internal.analysis.explanation import HopKind
 
 OLD_BRIDGE = """\
 scenario: A bridge cannot parse IGMPv3

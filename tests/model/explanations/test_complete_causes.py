@@ -3,11 +3,11 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness import predict
-from multicast_harness._internal.analysis.explanation.configured_names import _with_vlans
-from multicast_harness._internal.analysis.explanation.reasons import with_chassis_names
-from multicast_harness._internal.analysis.verdicts.causes import combine_causes
 
+from _mcast.analysis.explanation.configured_names import _with_vlans
+from _mcast.analysis.explanation.reasons import with_chassis_names
+from _mcast.analysis.verdicts.causes import combine_causes
+from multicast_harness import predict
 from support.scenarios.predicted import plan_of
 
 LATE_ANSWER = """

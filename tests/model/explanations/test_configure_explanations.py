@@ -6,18 +6,18 @@ import re
 
 import pytest
 import yaml
-from multicast_harness._internal import cli
-from multicast_harness._internal.analysis.explanation.changed_settings import CITATION_PREFIX
-from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.api.fixing import find_fix
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.timeline.model import TimelineEventKind
 
+from _mcast import cli
+from _mcast.analysis.explanation.changed_settings import CITATION_PREFIX
+from _mcast.analysis.explanation.model import HopKind
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.reporting.timeline.model import TimelineEventKind
+from _mcast_site.api.fixing import find_fix
 from support.scenarios.random_causes import cause_of, compare_losses
 from support.scenarios.random_changes import generate, plan_from
 

@@ -4,8 +4,8 @@ from itertools import permutations
 from random import Random
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
 
+from _mcast.analysis.explanation import explain
 from support.scenarios.explanation_claims import contradicted_claims
 from support.scenarios.predicted import history_of, plan_of
 from support.scenarios.random_networks.generator import scenario

@@ -1,12 +1,13 @@
 """Failure messages name the setting, port or file that the user has to look at."""
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.vendor_defaults import _QUERIER, _TOPIC_OF
-from multicast_harness._internal.scenario.missing_files import describe_missing
-from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.search.fix.result import LabProof
+
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.plan.vendor_defaults import _QUERIER, _TOPIC_OF
+from _mcast.scenario.missing_files import describe_missing
+from _mcast.scenario.profiles import load
+from _mcast_site.search.fix.result import LabProof
 
 BONDED = """\
 scenario: a bond whose second switch port lacks the VLAN

@@ -4,11 +4,11 @@ import json
 from itertools import product
 
 import pytest
-from multicast_harness._internal.analysis.explanation.trace import NO_CAUSE
-from multicast_harness._internal.analysis.verdicts.causes import explain_violation
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
 
+from _mcast.analysis.explanation.trace import NO_CAUSE
+from _mcast.analysis.verdicts.causes import explain_violation
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.pairs import Pair, Violation
 from support.scenarios.predicted import history_of, plan_of, records_of
 
 STREAM = {"group": "239.1.1.1", "port": 5405, "senders": "a", "receivers": "b", "ttl": 3}

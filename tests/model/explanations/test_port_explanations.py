@@ -4,11 +4,11 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain, lines
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.explanation import explain, lines
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios"

@@ -1,7 +1,6 @@
 """A reboot that is over is not the cause of a later split."""
 
 from multicast_harness import predict
-
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """

@@ -1,9 +1,9 @@
 """The cause of a stalled ring names the hop that drops corosync's large packets."""
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.verdicts.judge import Status, judge
 from support.scenarios.predicted import history_of, plan_of, records_of
 from support.scenarios.stalled_rings import FAULTS, scenario_text
 

@@ -4,12 +4,13 @@ The model runs the network, and the tests add the records of the programs.
 """
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain, lines
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp
-from multicast_harness._internal.analysis.observations.program_records import ProgramStarted
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.explanation import explain, lines
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp
+from _mcast.analysis.observations.program_records import ProgramStarted
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 
 SUBNETS = """\
   switches: {east: {profile: class-d}, west: {profile: class-d}}

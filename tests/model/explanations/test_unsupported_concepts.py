@@ -1,10 +1,11 @@
 """The error for an unsupported concept states that it is unsupported and names an alternative."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 SCENARIO = """\
 scenario: Three nodes on two switches

@@ -1,7 +1,7 @@
 """Importing excerpts of switch configurations."""
 
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 SHUT_PORT = """\
 sw1#show running-config interface gi1/0/12

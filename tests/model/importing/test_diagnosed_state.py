@@ -1,12 +1,12 @@
 """A fault that the diagnosis finds in command output is in the imported scenario or its assumptions."""
 
 import pytest
-from multicast_harness import diagnose_case, import_configurations
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.ingest.load import load_site
+from multicast_harness import diagnose_case, import_configurations
 from support.sites.pasted_sessions import CONF, NODES, interfaces, status, write
 from tests.model.importing.interface_listings import NO_CARRIER, PROMPT, SITE, link, tagged
 from tests.model.importing.missing_device import NO_DEVICE

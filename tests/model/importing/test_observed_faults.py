@@ -7,12 +7,12 @@ import json
 import tarfile
 from pathlib import Path
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.api.importing import read_inputs
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
 
+import multicast_harness as mcast
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.api.importing import read_inputs
 from tests.model.importing.missing_device import NO_DEVICE
 
 NODES = (1, 2, 3)

@@ -1,12 +1,12 @@
 """The importer uses pasted listings of a node's interfaces, or reports why it cannot."""
 
 import pytest
-from multicast_harness import diagnose_case, import_configurations, predict
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.ingest.load import load_site
+from multicast_harness import diagnose_case, import_configurations, predict
 from support.sites.pasted_sessions import KNET_CONF, interfaces, write
 from tests.model.importing.interface_listings import NO_CARRIER, PROMPT, SITE, UP, link, tagged
 

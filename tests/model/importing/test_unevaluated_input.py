@@ -5,20 +5,12 @@ from __future__ import annotations
 import json
 
 import pytest
-from multicast_harness._internal.api.diagnosing import diagnose_case
-from multicast_harness._internal.api.importing import read_inputs
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode, HarnessError
 
-from support.sites.pasted_sessions import (
-    CONF,
-    NODES,
-    interfaces,
-    sosreports,
-    status,
-    switch,
-    write,
-)
+from _mcast.cli import execute
+from _mcast.errors import ExitCode, HarnessError
+from _mcast_site.api.diagnosing import diagnose_case
+from _mcast_site.api.importing import read_inputs
+from support.sites.pasted_sessions import CONF, NODES, interfaces, sosreports, status, switch, write
 
 STATEFUL = "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n"
 ZONES = (

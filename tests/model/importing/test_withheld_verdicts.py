@@ -4,8 +4,8 @@ import json
 import shutil
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
 from support.properties.answers import mcast
 from support.sites.editing import Files, replace_descriptions
 from support.sites.layouts import LAYOUTS

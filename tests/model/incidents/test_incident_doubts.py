@@ -3,11 +3,11 @@
 import json
 from dataclasses import replace
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.incident import experiment, result
 
+import multicast_harness as mcast
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.case.incident import experiment, result
 from support.sites.past_incidents import NODES, carrier, isolation, write_blocked_flap, write_site
 
 pytestmark = pytest.mark.slow

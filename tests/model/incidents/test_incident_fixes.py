@@ -1,8 +1,8 @@
 """The fix of a past incident is the smallest remedy, and its scenario contains the written change."""
 
-import multicast_harness as mcast
 import pytest
 
+import multicast_harness as mcast
 from support.sites.past_incidents import passing_variants, pause, write_site
 
 pytestmark = pytest.mark.slow

@@ -1,10 +1,10 @@
 """The diagnosis of a past incident names its origin, and lists the later events as effects."""
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import log_offset
-from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
 
+import multicast_harness as mcast
+from _mcast_site.diagnosis.incidents.switch_triggers import log_offset
+from _mcast_site.diagnosis.incidents.triggers import find_triggers
 from support.sites.past_incidents import NODES, carrier, isolation, link_outage, write_site
 
 pytestmark = pytest.mark.slow

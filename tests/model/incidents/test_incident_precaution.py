@@ -1,8 +1,8 @@
 """The remedy that survives an inferred trigger is recommended, but is never called verified."""
 
-import multicast_harness as mcast
 import pytest
 
+import multicast_harness as mcast
 from support.sites.past_incidents import isolation, write_site
 
 pytestmark = pytest.mark.slow

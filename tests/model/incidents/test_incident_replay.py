@@ -2,14 +2,14 @@
 
 import json
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.case.incident import experiment, replay
-from multicast_harness._internal.case.regression import NoScenarioError
-from multicast_harness._internal.case.run import CaseInterrupt
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
 
+import multicast_harness as mcast
+from _mcast.errors import HostError
+from _mcast_site.case.incident import experiment, replay
+from _mcast_site.case.regression import NoScenarioError
+from _mcast_site.case.run import CaseInterrupt
+from _mcast_site.facts.triggers import Trigger, TriggerKind
 from support.sites.past_incidents import (
     NODES,
     START,

@@ -1,9 +1,10 @@
 """The variants of an incident's scenario begin at the same time, and their expectations move with them."""
 
 import pytest
-from multicast_harness._internal.case.incident.expectations import ClusterExpectation
-from multicast_harness._internal.case.incident.runs import ReplaySetup
-from multicast_harness._internal.case.incident.variants import ReplayVariant
+
+from _mcast_site.case.incident.expectations import ClusterExpectation
+from _mcast_site.case.incident.runs import ReplaySetup
+from _mcast_site.case.incident.variants import ReplayVariant
 
 
 @pytest.mark.parametrize(

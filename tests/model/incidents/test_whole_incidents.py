@@ -2,10 +2,10 @@
 
 from datetime import timedelta
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.diagnosis.cause_types import Level
 
+import multicast_harness as mcast
+from _mcast_site.diagnosis.cause_types import Level
 from support.sites.past_incidents import (
     NODES,
     START,

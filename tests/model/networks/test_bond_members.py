@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.types.model import ActionKind
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.plan.types.model import ActionKind
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """

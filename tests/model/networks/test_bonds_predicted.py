@@ -3,11 +3,12 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.judge import judge_history
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 
 RING = """\
     scenario: bonds at a ring

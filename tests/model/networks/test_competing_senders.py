@@ -3,11 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.workloads.send_times import SendTimes
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.workloads.send_times import SendTimes
 from support.scenarios.overloaded_port import overloaded_port
 from support.scenarios.predicted import history_of, plan_of
 

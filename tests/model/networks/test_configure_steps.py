@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.types.resets import with_resets
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.types.model import ActionKind
+from _mcast.plan.types.resets import with_resets
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """

@@ -3,8 +3,9 @@
 import json
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 NICS = {"eth0": {"on": "sw1", "address": "10.77.0.1/24"}, "eth1": {"on": "sw2", "address": "10.78.0.1/24"}}
 RANDOM_DROP = "-A INPUT -i {} -m statistic --mode random --probability 0.9 -j DROP"

@@ -1,13 +1,13 @@
 """Timeline steps that take an interface down or remove its addresses."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.types.resets import PowerChange, with_resets
-from multicast_harness._internal.reporting.timeline.conditions import conditions_of
-from multicast_harness._internal.reporting.timeline.model import Condition
 
+from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import ActionKind
+from _mcast.plan.types.resets import PowerChange, with_resets
+from _mcast.reporting.timeline.conditions import conditions_of
+from _mcast.reporting.timeline.model import Condition
 from support.scenarios.interface_faults import STREAM_CASES, STREAMS
 from support.scenarios.predicted import history_of, plan_of
 

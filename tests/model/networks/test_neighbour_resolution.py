@@ -3,14 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Started
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.neighbours import resolves_neighbours
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.observations.model import Started
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.neighbours import resolves_neighbours
+from _mcast.scenario.loader import load
 from support.scenarios.predicted import plan_of, records_of
 from support.scenarios.swapped_cables import two_networks
 

@@ -1,10 +1,10 @@
 """The host of a Linux bridge drops the queries that the bridge sends from the host's own address."""
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.cli import execute
 
+from _mcast.analysis.explanation import explain
+from _mcast.cli import execute
+from multicast_harness import run_scenario
 from support.scenarios.own_bridge_querier import MEASURED, OWN_ADDRESS, write_scenario
 from support.scenarios.predicted import history_of, plan_of
 

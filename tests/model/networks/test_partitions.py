@@ -1,11 +1,11 @@
 """Partition and heal steps: validation, prediction and explanation."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
 from support.scenarios import partition_cases
 from support.scenarios.predicted import plan_of
 

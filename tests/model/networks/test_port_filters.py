@@ -1,12 +1,12 @@
 """ACLs, protected ports, private VLANs, bridge firewalls and blocking storm control in the model."""
 
 import pytest
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
 
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
 from support.scenarios.filter_cases import CASES, scenario_text
 from support.scenarios.predicted import history_of, plan_of, records_of
 

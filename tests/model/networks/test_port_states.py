@@ -5,23 +5,24 @@ from dataclasses import replace
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.model import ModelBackend
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.topology.spanning_tree import SpanningTree, TreeSettings
-from multicast_harness._internal.plan.types.devices import BLOCKING_PORT, PlanLink
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.types.resets import PowerChange, with_resets
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode
+
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.model import ModelBackend
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.topology.loops import find_loops
+from _mcast.plan.topology.spanning_tree import SpanningTree, TreeSettings
+from _mcast.plan.types.devices import BLOCKING_PORT, PlanLink
+from _mcast.plan.types.model import ActionKind
+from _mcast.plan.types.resets import PowerChange, with_resets
+from _mcast.scenario.loader import load
+from _mcast.scenario.sections.switch_tree import SwitchTree, TreeMode
 
 SCENARIO = """\
 scenario: Port states

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import ActionKind, Cast
 
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import ActionKind, Cast
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """

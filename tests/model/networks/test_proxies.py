@@ -1,10 +1,10 @@
 """IGMP and MLD proxies in the model: forwarding, explanations and validation."""
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history
-from multicast_harness._internal.errors import ScenarioError
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.errors import ScenarioError
 from support.scenarios.predicted import history_of, plan_of
 from support.scenarios.proxies import HOME_ROUTER, VARIANTS
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
 
+from _mcast.engine.runner.predict import predict
 from support.scenarios.random_changes import generate, mismatches, plan_from
 
 

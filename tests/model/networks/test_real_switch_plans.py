@@ -3,14 +3,15 @@
 from dataclasses import replace
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.common.real_switch import RealSwitch
+from _mcast.engine.netns.external.attachment import attached
+from _mcast.engine.runner.real_switch import attach_real_switch, with_listening_time
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ArgumentError, ScenarioError
+from _mcast.plan.build import build
 from multicast_harness import load_scenario, predict
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.netns.external.attachment import attached
-from multicast_harness._internal.engine.runner.real_switch import attach_real_switch, with_listening_time
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ArgumentError, ScenarioError
-from multicast_harness._internal.plan.build import build
 
 SCENARIO = """scenario: Two nodes on the staging switch
 source: a test

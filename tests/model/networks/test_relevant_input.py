@@ -1,9 +1,9 @@
 """Input that can change a result has an assumption or a cause, and other input has neither."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import judge_history
-from multicast_harness._internal.plan.relevance import relevant_assumptions
 
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.plan.relevance import relevant_assumptions
 from support.scenarios.predicted import history_of, plan_of
 
 

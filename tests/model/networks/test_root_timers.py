@@ -3,13 +3,13 @@
 import json
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.build import build_network
-from multicast_harness._internal.plan.topology.spanning_tree import tree
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.plan.build import build_network
+from _mcast.plan.topology.spanning_tree import tree
+from _mcast.scenario.loader import load
+from multicast_harness import run_scenario
 from support.scenarios.predicted import plan_of
 
 FLAP = ({"at": "5s", "link_down": "n1"}, {"at": "10s", "link_up": "n1"})

@@ -1,10 +1,10 @@
 """Bonds in the mode balance-rr in the model."""
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.assumptions import AssumptionCode
 from support.scenarios.predicted import history_of, plan_of
 from support.scenarios.round_robin import AGGREGATED, NOT_AGGREGATED, STATIC_CHANNEL
 

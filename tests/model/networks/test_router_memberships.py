@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import run_scenario
 from support.scenarios.predicted import history_of, plan_of
 from support.scenarios.routed_joins import DROP_QUERIES, DROP_REPORTS, SSM_GROUP, routed_scenario
 

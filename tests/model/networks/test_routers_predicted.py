@@ -1,8 +1,8 @@
 """Datagrams over routers, predicted: who gets them, with which TTL, and how that is explained."""
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
 
+from _mcast.analysis.explanation import explain
 from support.scenarios.predicted import history_of, plan_of
 
 IN_A_ROW = """\

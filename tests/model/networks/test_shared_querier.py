@@ -8,12 +8,12 @@ import itertools
 import random
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Arrived, Igmp, TableUpdate
-from multicast_harness._internal.engine.model.report_refresh import RefreshCache
-from multicast_harness._internal.net.protocols.causes import CauseKind
 
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Arrived, Igmp, TableUpdate
+from _mcast.engine.model.report_refresh import RefreshCache
+from _mcast.net.protocols.causes import CauseKind
 from support.scenarios.predicted import plan_of, records_of
 
 HYPERVISORS = (1, 2, 3)

@@ -6,12 +6,13 @@ from pathlib import Path
 
 import pytest
 import yaml
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.topology.loops import find_loops
+from _mcast.plan.types.model import ActionKind
 from multicast_harness import run_scenario
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.types.model import ActionKind
 
 RING = [["sw1", "sw2"], ["sw2", "sw3"], ["sw1", "sw3"]]
 STP, RSTP = {"mode": "stp"}, {"mode": "rstp"}

@@ -2,10 +2,10 @@
 
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+from _mcast.analysis.observations.model import Igmp, Mode
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 LINK_FAILS = Path(__file__).parents[3] / "scenarios" / "spanning-tree" / "link-fails.scenario.yaml"
 CHANGED_S = 90.0

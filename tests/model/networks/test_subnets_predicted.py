@@ -5,10 +5,10 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.probes.program import Transmit
-from multicast_harness._internal.plan.topology.next_hops import Routes
 
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.probes.program import Transmit
+from _mcast.plan.topology.next_hops import Routes
 from support.scenarios.predicted import plan_of
 from tests.model.recording_program import Recorded, run, to, wanted
 

@@ -1,9 +1,9 @@
 """VXLANs, predicted: what crosses them, and why it does not."""
 
 import pytest
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.engine.model.limits import refusals
 
+from _mcast.analysis.explanation import explain
+from _mcast.engine.model.limits import refusals
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """\

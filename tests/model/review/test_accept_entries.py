@@ -4,12 +4,12 @@ import json
 
 import pytest
 import yaml
-from multicast_harness import load_scenario, predict
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner import stored_runs
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.plan.build import build
 
+from _mcast.cli import execute
+from _mcast.engine.runner import stored_runs
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.plan.build import build
+from multicast_harness import load_scenario, predict
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
 
 ANY_PROFILE_VALUE = {"code": "profile-value", "why": "measured"}

@@ -1,10 +1,11 @@
 """A pass reports the events in a cluster that its expectations have missed."""
 
 import pytest
+
+from _mcast.engine.runner.review.checks import preview
+from _mcast.plan.build import build_variants
+from _mcast.verdict.acceptance import Acceptance
 from multicast_harness import predict
-from multicast_harness._internal.engine.runner.review.checks import preview
-from multicast_harness._internal.plan.build import build_variants
-from multicast_harness._internal.verdict.acceptance import Acceptance
 
 SCENARIO = """\
 scenario: a cluster

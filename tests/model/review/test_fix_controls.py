@@ -1,11 +1,11 @@
 """A fix passes only if a fault variant would violate its expectations."""
 
 import pytest
-from multicast_harness import predict, run_scenario
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner import stored_runs
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.cli import execute
+from _mcast.engine.runner import stored_runs
+from _mcast.errors import ExitCode
+from multicast_harness import predict, run_scenario
 from support.scenarios.missing_querier import DELIVERS, FAULT, fix, write_scenario
 
 SHORT = {**DELIVERS, "until": "120s"}

@@ -1,9 +1,9 @@
 """A fix is proved only by two runs that differ in nothing but its change."""
 
 import pytest
-from multicast_harness import find_fix, predict
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from multicast_harness import find_fix, predict
 from support.scenarios.missing_querier import DELIVERS, FAULT, STREAM, fix, network, write_scenario
 
 QUERIER = network(querier=True)

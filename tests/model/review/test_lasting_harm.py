@@ -1,10 +1,10 @@
 """A pass is withheld if a harm remains after the timers and no expectation states it."""
 
 import pytest
-from multicast_harness import predict
-from multicast_harness._internal.engine.runner.review import continuation
-from multicast_harness._internal.verdict.acceptance import Acceptance
 
+from _mcast.engine.runner.review import continuation
+from _mcast.verdict.acceptance import Acceptance
+from multicast_harness import predict
 from support.scenarios.missing_querier import DELIVERS, FAULT, STREAM, network, write_scenario
 
 FLOODING = network(profile="unmanaged")

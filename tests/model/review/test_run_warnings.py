@@ -3,10 +3,10 @@
 import json
 
 import pytest
-from multicast_harness import predict
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from multicast_harness import predict
 from support.scenarios.missing_querier import DELIVERS, STREAM, network, write_scenario
 
 QUERIED = network(querier=True)

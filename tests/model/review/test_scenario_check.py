@@ -5,10 +5,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.search.audit import reproduction
-from multicast_harness._internal.testing import scenario_check
-from multicast_harness._internal.testing.scenario_check import FailedCheckError, ScenarioCheck
+
+from _mcast.scenario.source import parse, to_data
+from _mcast.testing import scenario_check
+from _mcast.testing.scenario_check import FailedCheckError, ScenarioCheck
+from _mcast_site.search.audit import reproduction
 
 SCENARIO = """
 scenario: a pulled cable
@@ -50,9 +51,7 @@ def test_lab_runs_each_variant_once_and_the_fault_serves_as_the_control(monkeypa
 
     monkeypatch.setattr(scenario_check, "_execute", execute)
     # Without a result from the model, the control needs a lab.
-    monkeypatch.setattr(
-        "multicast_harness._internal.engine.runner.review.controls._model_passes", lambda _: False
-    )
+    monkeypatch.setattr("_mcast.engine.runner.review.controls._model_passes", lambda _: False)
     check = ScenarioCheck("netns")
     (control,) = check.verify(SCENARIO)["remedy"].review.controls
     assert (control.state, control.backend) == ("violated", "netns")

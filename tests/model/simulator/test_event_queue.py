@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.engine.model.event_queue import Alarm, EventQueue
+
+from _mcast.engine.model.event_queue import Alarm, EventQueue
 
 
 @given(st.lists(st.integers(0, 5), max_size=30))

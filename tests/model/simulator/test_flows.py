@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Arrived, Sent
-from multicast_harness._internal.engine.model.cables import LinkEnd
-from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Arrived, Sent
+from _mcast.engine.model.cables import LinkEnd
+from _mcast.engine.model.flows import Flows
+from _mcast.net.protocols.fragments import packet_sizes
 from support.scenarios.predicted import history_of, plan_of, records_of
 from tests.model.shipped import by_plan, records
 

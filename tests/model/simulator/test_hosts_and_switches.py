@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Igmp, Sent, TableUpdate
-from multicast_harness._internal.engine.model.limits import refusals
 
+from _mcast.analysis.observations.model import Igmp, Sent, TableUpdate
+from _mcast.engine.model.limits import refusals
 from support.scenarios.predicted import history_of, plan_of, records_of
 
 NETWORK = """

@@ -3,11 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.batch.repetitions import with_repetitions
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.batch.repetitions import with_repetitions
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
 from support.tables import row
 

@@ -6,11 +6,12 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+
+from _mcast.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
+from _mcast.engine.model.event_queue import EventQueue
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Query
+from _mcast.plan.types.impairment import FrameKind, Impairment
 
 KIND = DatagramType(
     group=IPv4Address("239.192.0.1"),

@@ -8,8 +8,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios"
 SOME = (

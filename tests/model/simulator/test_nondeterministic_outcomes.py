@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 STREAM = "s: {group: 239.1.1.1, senders: n1, receivers: [n2, n3], rate: 10/s}"
 CLUSTER = "ring: {corosync: all, transport: udpu, token: 2s, messages: 1/s}"

@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.api.fixing import find_fix
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.batch.repetitions import with_repetitions
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.engine.batch.repetitions import with_repetitions
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build_all
+from _mcast_site.api.fixing import find_fix
 
 pytest_plugins = ["pytester"]
 

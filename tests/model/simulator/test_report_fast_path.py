@@ -7,11 +7,11 @@ from pathlib import Path
 from textwrap import dedent
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import TableUpdate
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.report_refresh import RefreshCache
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
 
+from _mcast.analysis.observations.model import TableUpdate
+from _mcast.engine.model.event_queue import EventQueue
+from _mcast.engine.model.report_refresh import RefreshCache
+from _mcast.net.protocols.snooping import SnoopingSwitch
 from support.scenarios.predicted import plan_of, records_of
 from tests.model.shipped import by_file, folder_of_plans, records
 
@@ -168,7 +168,7 @@ def test_fast_path_queues_fewer_events_for_refresh_reports(tmp_path, monkeypatch
 
             self.arrive = counted
 
-    monkeypatch.setattr("multicast_harness._internal.engine.model.simulation.EventQueue", Counting)
+    monkeypatch.setattr("_mcast.engine.model.simulation.EventQueue", Counting)
     records_of(plan)
     with_trails = len(queued)
     queued.clear()

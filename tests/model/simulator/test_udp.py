@@ -6,9 +6,9 @@ import errno
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import TableUpdate
-from multicast_harness._internal.engine.model.simulation import Simulation
 
+from _mcast.analysis.observations.model import TableUpdate
+from _mcast.engine.model.simulation import Simulation
 from tests.model.recording_program import GROUP, PORT, Recorded, every_second, network, run, to, wanted
 
 A, B, C = "10.77.0.1", "10.77.0.2", "10.77.0.3"

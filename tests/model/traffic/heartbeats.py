@@ -11,13 +11,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
-from multicast_harness._internal.analysis.observations.model import ToolRecord
-from multicast_harness._internal.analysis.observations.record import KINDS as RECORDS
-from multicast_harness._internal.engine.common.event_records import COMMON, EventContext
-from multicast_harness._internal.engine.common.host_programs import ToolKind, address_of
-from multicast_harness._internal.engine.common.probe_programs import KINDS as PROGRAMS
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.analysis.observations.model import ToolRecord
+from _mcast.analysis.observations.record import KINDS as RECORDS
+from _mcast.engine.common.event_records import COMMON, EventContext
+from _mcast.engine.common.host_programs import ToolKind, address_of
+from _mcast.engine.common.probe_programs import KINDS as PROGRAMS
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Effect,
     Endpoint,
@@ -30,13 +30,13 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.tool_use import Use
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.probe_replies import build_reply_streams
-from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES
-from multicast_harness._internal.scenario.fields import Group, HostSelection, Length
-from multicast_harness._internal.scenario.sections.tools import ToolUse
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.tool_use import Use
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.probe_replies import build_reply_streams
+from _mcast.plan.workloads.tool_kinds import PLAN_CLASSES
+from _mcast.scenario.fields import Group, HostSelection, Length
+from _mcast.scenario.sections.tools import ToolUse
 
 PORT = 5500
 MISSED = 3

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import (
     Membership,
     ToolEnded,
     ToolOutputLine,
@@ -13,8 +13,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-
+from _mcast.plan.workloads.omping import PlanOmping
 from support.scenarios.predicted import records_of
 from support.scenarios.probe_tools import probe_tool
 

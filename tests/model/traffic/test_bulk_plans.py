@@ -1,13 +1,14 @@
 """Planning of bulk flows and DSCP marks, the model's limits, and queues that VLANs share."""
 
 import pytest
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.model import limits
+from _mcast.engine.netns.network import relay_limits
+from _mcast.engine.runner import plan_file
+from _mcast.plan.build import build_all
 from multicast_harness import ScenarioError, run_scenario
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.model import limits
-from multicast_harness._internal.engine.netns.network import relay_limits
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.plan.build import build_all
 
 SCENARIO = """\
 scenario: A trunk with two VLANs

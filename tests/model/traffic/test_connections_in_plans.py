@@ -1,9 +1,9 @@
 """The validation of connection probes, which only a lab can run."""
 
 import pytest
-from multicast_harness._internal.engine.model.limits import refusals
-from multicast_harness._internal.errors import ScenarioError
 
+from _mcast.engine.model.limits import refusals
+from _mcast.errors import ScenarioError
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """

@@ -6,17 +6,17 @@ import textwrap
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.record import FILE_NAME, Recorder, read
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.netns.workloads.installed_programs import check_tools
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.serialize.text import as_json, describe
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.observations.record import FILE_NAME, Recorder, read
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.netns.workloads.installed_programs import check_tools
+from _mcast.engine.runner import plan_file
+from _mcast.errors import HostError
+from _mcast.plan.build import build
+from _mcast.plan.serialize.text import as_json, describe
+from _mcast.plan.types.implementations import Made
+from _mcast.scenario.loader import load
 from support.scenarios.predicted import records_of
 from tests.model.recording_program import NETWORK
 from tests.model.traffic.heartbeats import HeartbeatUse, PeerSilent, PlanHeartbeats, register

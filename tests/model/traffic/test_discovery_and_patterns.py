@@ -1,12 +1,13 @@
 """Nodes that look for each other, and traffic by the names of its patterns, from a scenario to a verdict."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
-from multicast_harness._internal.scenario.patterns import PATTERNS
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.workloads.discovery import PlanDiscovery
+from _mcast.scenario.patterns import PATTERNS
 
 SCENARIO = """\
 scenario: nodes look for each other

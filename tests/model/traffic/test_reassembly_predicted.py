@@ -1,11 +1,11 @@
 """Incomplete datagrams fill the receiver's reassembly memory until they time out."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ReassemblyState
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.predict import predict
 
+from _mcast.analysis.observations.model import ReassemblyState
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.predict import predict
 from support.scenarios.predicted import plan_of, records_of
 from support.scenarios.reassembly_cases import scenario_text
 

@@ -1,10 +1,11 @@
 """What an expectation counts after a leave, and the assumptions about the lab's own sockets and routers."""
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 from multicast_harness import build, predict, run_scenario, scenario_from_data
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
 
 FLOODING = {"switches": {"sw1": {"profile": "class-d"}}, "nodes": {"n": {"count": 3, "on": "sw1"}}}
 FEED = {"group": "239.1.1.1", "senders": "n1", "receivers": "n2"}

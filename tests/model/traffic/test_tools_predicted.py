@@ -8,10 +8,10 @@ import sys
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from tests.model.recording_program import network
 from tests.model.traffic.planned_tools import Predicted, everybody, tool
 

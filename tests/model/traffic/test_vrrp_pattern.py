@@ -1,13 +1,13 @@
 """The keepalived pattern is IP protocol 112 to firewalls, ACLs and explanations."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.model.limits import _firewalls
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.candidates import candidate_changes
 
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.model.limits import _firewalls
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build, build_all
+from _mcast.scenario.loader import load
+from _mcast_site.search.fix.candidates import candidate_changes
 from support.scenarios.filter_cases import VRRP_SCENARIO
 
 

@@ -6,14 +6,15 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.emit.data import required_ways
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.scenario import profiles
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.scenario import profiles
+from _mcast_site.emit.data import required_ways
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
 
 pytestmark = pytest.mark.usefixtures("default_alternatives")
 

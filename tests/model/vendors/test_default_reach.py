@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.defaults.reach import find_influence
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.batch import alternatives, cache
-from multicast_harness._internal.engine.batch.alternatives import with_alternatives
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import predict
 
+from _mcast.analysis.verdicts.defaults.reach import find_influence
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.batch import alternatives, cache
+from _mcast.engine.batch.alternatives import with_alternatives
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import predict
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

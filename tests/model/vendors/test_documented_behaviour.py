@@ -1,9 +1,9 @@
 """Behaviour that a platform has beyond the settings of its profile is either modelled or reported."""
 
 import pytest
-from multicast_harness import predict
-from multicast_harness._internal.net.protocols.dialect import Dialect
 
+from _mcast.net.protocols.dialect import Dialect
+from multicast_harness import predict
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """

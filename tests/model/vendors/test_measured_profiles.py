@@ -7,11 +7,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 from multicast_harness import check_change, import_configurations, predict
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
 
 SWITCH = """\
 set system host-name rack1

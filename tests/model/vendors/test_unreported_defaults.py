@@ -3,22 +3,18 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.defaults.reach import find_influence
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.batch.alternatives import (
-    AlternativeSearch,
-    Evaluation,
-    with_alternatives,
-)
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.review.checks import reviewed_outcome
-from multicast_harness._internal.engine.runner.sensitivity import planned_defaults
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives
 
+from _mcast.analysis.verdicts.defaults.reach import find_influence
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.batch.alternatives import AlternativeSearch, Evaluation, with_alternatives
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.review.checks import reviewed_outcome
+from _mcast.engine.runner.sensitivity import planned_defaults
+from _mcast.scenario import profiles
+from _mcast.scenario.loader import load
+from _mcast.scenario.profiles.alternatives import alternatives
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

@@ -9,25 +9,21 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.batch.alternatives import (
-    AlternativeSearch,
-    Evaluation,
-    Profiles,
-    with_alternatives,
-)
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.sensitivity import FILE, Sensitivity
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, with_values
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.cli import execute
+from _mcast.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles, with_alternatives
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.sensitivity import FILE, Sensitivity
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build, build_all
+from _mcast.scenario import profiles
+from _mcast.scenario.loader import load
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.alternatives import alternatives, with_values
 
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.usefixtures("default_alternatives")

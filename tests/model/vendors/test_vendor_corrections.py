@@ -3,14 +3,15 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles.loader import OPTIONAL, QUERIER, SETTINGS, read_profile
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build_all
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles.loader import OPTIONAL, QUERIER, SETTINGS, read_profile
+from _mcast_site.api.changes import check_change
 
 HEADING = "scenario: A vendor default\nsource: a test\nspeed: 10\n"
 IGMPV3 = """\

@@ -2,15 +2,16 @@
 
 from pathlib import Path
 
-import multicast_harness
 import pytest
-from multicast_harness._internal.analysis.verdicts.defaults import vendor_defaults
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS
+
+import multicast_harness
+from _mcast.analysis.verdicts.defaults import vendor_defaults
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.scenario.profiles import load
+from _mcast.scenario.profiles.loader import QUERIER, SETTINGS
 
 SCENARIO = """\
 scenario: Unverified defaults

@@ -1,22 +1,19 @@
 """An unmet expectation about a program shows the program's output and the steps in every report."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Ended, StepExecuted
-from multicast_harness._internal.analysis.observations.program_log import format_output
-from multicast_harness._internal.analysis.observations.program_records import (
-    ProgramExited,
-    ProgramOutput,
-    ProgramStarted,
-)
-from multicast_harness._internal.analysis.verdicts.judge import judge, overall
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.html.grid import result_of
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.report import render_run_page
-from multicast_harness._internal.reporting.text import outcomes
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
+
+from _mcast.analysis.observations.model import Ended, StepExecuted
+from _mcast.analysis.observations.program_log import format_output
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
+from _mcast.analysis.verdicts.judge import judge, overall
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.plan.build import build_all
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.html.grid import result_of
+from _mcast.reporting.html.masking import Mask
+from _mcast.reporting.html.report import render_run_page
+from _mcast.reporting.text import outcomes
+from _mcast.reporting.timeline.builder import build_timeline
 
 SCENARIO = """\
 scenario: Programs

@@ -1,6 +1,6 @@
 """Program output is safe to show in a report."""
 
-from multicast_harness._internal.analysis.observations.program_log import format_output
+from _mcast.analysis.observations.program_log import format_output
 
 
 def test_a_secret_at_the_end_of_a_long_line_is_hidden():

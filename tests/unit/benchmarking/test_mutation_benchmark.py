@@ -17,7 +17,7 @@ def are_within(counts):
     return all(1 <= count <= 3 for count in counts)
 """
 WEAK_TEST = """
-from multicast_harness._internal.verdict import decide
+from _mcast.verdict import decide
 
 def test_failure():
     assert not decide(["lost"], []).is_passed

@@ -5,6 +5,7 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
+
 from multicast_harness import _internal
 
 SOURCE = Path(_internal.__file__).parent

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast import cli
+from _mcast.errors import ExitCode
 from support.fakes import fake_lab
 
 fake_lab.register()

@@ -5,9 +5,10 @@ from pathlib import Path
 
 import click
 import pytest
+
+from _mcast.cli import cli
+from _mcast.cli.shared.bundled import InputPath
 from multicast_harness import shipped
-from multicast_harness._internal.cli import cli
-from multicast_harness._internal.cli.shared.bundled import InputPath
 
 SITE = "examples/rollout/running"
 

@@ -1,7 +1,8 @@
 """A mistyped command gets a suggestion."""
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 
 @pytest.mark.parametrize(

@@ -10,10 +10,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import multicast_harness
 import pytest
-from multicast_harness._internal.cli import _COMMANDS, _SIMILAR_COMMANDS
-from multicast_harness._internal.errors import ExitCode
+
+import multicast_harness
+from _mcast.cli import _COMMANDS, _SIMILAR_COMMANDS
+from _mcast.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]
@@ -210,8 +211,8 @@ def test_doctor_exit_code_and_hints_match_its_findings(mcast: Mcast) -> None:
 def test_help_imports_nothing_heavy() -> None:
     script = "\n".join(
         (
-            "import sys, multicast_harness._internal.cli",
-            "multicast_harness._internal.cli.execute(['--help'])",
+            "import sys, _mcast.cli",
+            "_mcast.cli.execute(['--help'])",
             "heavy = {'pydantic', 'pyroute2', 'networkx', 'yaml'} & set(sys.modules)",
             "sys.exit(f'imported {sorted(heavy)}' if heavy else 0)",
         )
@@ -224,9 +225,9 @@ def test_help_imports_nothing_heavy() -> None:
 def test_internal_error_exits_3_with_traceback(tmp_path: Path) -> None:
     script = "\n".join(
         (
-            "import multicast_harness._internal.cli",
-            "multicast_harness._internal.cli.execute = lambda arguments: 1 // 0",
-            "multicast_harness._internal.cli.main()",
+            "import _mcast.cli",
+            "_mcast.cli.execute = lambda arguments: 1 // 0",
+            "_mcast.cli.main()",
         )
     )
     environment = os.environ | {"TMPDIR": str(tmp_path)}

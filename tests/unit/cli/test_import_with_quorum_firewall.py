@@ -3,7 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 NODES = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2))
 CLUSTER = f"""\

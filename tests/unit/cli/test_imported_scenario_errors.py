@@ -3,8 +3,9 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument
-from multicast_harness._internal.errors import Problem, ScenarioError
+
+from _mcast.errors import Problem, ScenarioError
+from _mcast_site.cli.configs.fix_inputs import scenario_argument
 
 SWITCH = """\
 hostname sw1

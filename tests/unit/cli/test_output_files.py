@@ -8,8 +8,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.output import check_output
+
+from _mcast.errors import ExitCode, HostError
+from _mcast.output import check_output
 
 SCENARIO = """\
 # <svg <testsuite <meta name="generator" content="multicast-harness">

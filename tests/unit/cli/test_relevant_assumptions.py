@@ -4,7 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 FILE = "site.scenario.yaml"
 SCENARIO = """\

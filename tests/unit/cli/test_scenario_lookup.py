@@ -10,9 +10,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.diagnosis.causes import KNOWN_CAUSES
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

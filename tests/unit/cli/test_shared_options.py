@@ -14,18 +14,19 @@ from functools import cache
 
 import click
 import pytest
+
+from _mcast.cli import _COMMANDS, cli
+from _mcast.cli.review import merge
+from _mcast.cli.scenarios import what_if
+from _mcast.cli.setup.profiles import load_profile
+from _mcast.cli.shared import common, progress
+from _mcast.cli.shared.value_types import Duration, PlatformChoice
+from _mcast.errors import ExitCode
+from _mcast.platform_names import PLATFORM_PROFILES
+from _mcast_site.cli.configs.fix_inputs import _is_scenario
+from _mcast_site.collect.arguments import parse_arguments
+from _mcast_site.ingest.configs.read import PLATFORMS
 from multicast_harness import shipped
-from multicast_harness._internal.cli import _COMMANDS, cli
-from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
-from multicast_harness._internal.cli.review import merge
-from multicast_harness._internal.cli.scenarios import what_if
-from multicast_harness._internal.cli.setup.profiles import load_profile
-from multicast_harness._internal.cli.shared import common, progress
-from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
-from multicast_harness._internal.collect.arguments import parse_arguments
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.platform_names import PLATFORM_PROFILES
 
 
 @dataclass(frozen=True)

@@ -5,11 +5,12 @@ import re
 from dataclasses import fields
 
 import click
-import multicast_harness
 import pytest
-from multicast_harness._internal.cli import _COMMANDS, cli
-from multicast_harness._internal.cli.shared.site_options import site_options
-from multicast_harness._internal.site_options import FLAGS, SiteOptions
+
+import multicast_harness
+from _mcast.cli import _COMMANDS, cli
+from _mcast_site.cli.shared.site_options import site_options
+from _mcast_site.site_options import FLAGS, SiteOptions
 
 NO_NEEDS = dict.fromkeys(("flows", "ignore_needs", "multicast"), "it evaluates expectations instead of needs")
 ALL_VLANS = {"vlan": "it evaluates all VLANs"}

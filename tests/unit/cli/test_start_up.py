@@ -8,10 +8,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import _COMMANDS
+
+from _mcast.cli import _COMMANDS
 
 ROOT = Path(__file__).parents[3]
-INTERNAL = "multicast_harness._internal"
+INTERNAL = "_mcast"
 PARTS = {
     "case",
     "rollouts",
@@ -60,29 +61,29 @@ traffic: {totem: {group: 239.192.3.20, rate: 1/s}}
 expect: [{deliver: totem, result: all}]
 """
 
-FOR_LABS = ("pyroute2", "multicast_harness._internal.engine.netns.lab")
-FOR_FAILURES = ("difflib", "multicast_harness._internal.analysis.explanation.trace")
+FOR_LABS = ("pyroute2", "_mcast.engine.netns.lab")
+FOR_FAILURES = ("difflib", "_mcast.analysis.explanation.trace")
 FOR_FEW = (
     "networkx",
-    "multicast_harness._internal.scenario.cluster_config",
-    "multicast_harness._internal.analysis.comparison.model",
-    "multicast_harness._internal.plan.workloads.tool_kinds",
-    "multicast_harness._internal.net.protocols.firewall.rules",
-    "multicast_harness._internal.net.protocols.probes.program",
-    "multicast_harness._internal.engine.model.udp",
-    "multicast_harness._internal.engine.runner.session",
+    "_mcast.scenario.cluster_config",
+    "_mcast.analysis.comparison.model",
+    "_mcast.plan.workloads.tool_kinds",
+    "_mcast.net.protocols.firewall.rules",
+    "_mcast.net.protocols.probes.program",
+    "_mcast.engine.model.udp",
+    "_mcast.engine.runner.session",
 )
 FOR_OTHER_COMMANDS = (
     "pytest",
-    "multicast_harness._internal.ingest.outputs",
-    "multicast_harness._internal.diagnosis",
+    "_mcast_site.ingest.outputs",
+    "_mcast_site.diagnosis",
 )
 
 
 def imported(*arguments: str, exit_code: int = 0) -> set[str]:
     """What one call of ``mcast`` has imported when it has answered."""
     code = (
-        "import sys; from multicast_harness._internal.cli import execute; "
+        "import sys; from _mcast.cli import execute; "
         "code = execute(sys.argv[1:]); print(*sys.modules, file=sys.stderr); sys.exit(code)"
     )
     ran = subprocess.run(
@@ -97,13 +98,13 @@ def test_prediction_imports_only_required_modules(tmp_path: Path) -> None:
     file = tmp_path / "small.scenario.yaml"
     file.write_text(SCENARIO, encoding="utf-8")
     there = imported("predict", str(file))
-    assert "multicast_harness._internal.engine.model.simulation" in there
+    assert "_mcast.engine.model.simulation" in there
     assert not there & {*FOR_LABS, *FOR_FAILURES, *FOR_FEW, *FOR_OTHER_COMMANDS}
 
 
 @pytest.mark.parametrize("asked", ["--help", "--version"])
 def test_help_needs_neither_yaml_nor_pydantic(asked: str) -> None:
-    assert not imported(asked) & {"pydantic", "yaml", "multicast_harness._internal.scenario"}
+    assert not imported(asked) & {"pydantic", "yaml", "_mcast.scenario"}
 
 
 def test_completion_of_a_command_name_imports_no_command() -> None:

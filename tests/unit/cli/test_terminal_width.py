@@ -5,9 +5,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.terminal import strip_sequences, wrap_lines
+
+from _mcast import cli
+from _mcast.errors import HostError
+from _mcast.terminal import strip_sequences, wrap_lines
 
 WIDTH = 64
 FILE = "a-file-with-a-name-that-makes-the-command-long.scenario.yaml"

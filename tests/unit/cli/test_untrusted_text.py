@@ -8,7 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 TITLE = "\x1b]0;another title\x07"
 SCENARIO = """\

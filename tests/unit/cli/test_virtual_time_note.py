@@ -1,9 +1,10 @@
 """``mcast run`` announces a long run of the installed corosync."""
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.cli.scenarios import run
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.cli.scenarios import run
+from _mcast.errors import ExitCode
 
 SCENARIO = """scenario: A cluster
 speed: 1

@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime
 
-from multicast_harness._internal.collect.node import Node
+from _mcast_site.collect.node import Node
 
 NOW = datetime(2027, 1, 1, 12, tzinfo=UTC)
 DEBIAN = {

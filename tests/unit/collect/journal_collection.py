@@ -4,7 +4,7 @@ import re
 from datetime import UTC, datetime
 from types import SimpleNamespace
 
-from multicast_harness._internal.collect.logs import LogLimits, collect_logs
+from _mcast_site.collect.logs import LogLimits, collect_logs
 
 NOW = datetime(2025, 3, 11, 9, tzinfo=UTC)
 LOG = """\

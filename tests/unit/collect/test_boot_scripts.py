@@ -3,8 +3,9 @@
 from fnmatch import fnmatch
 
 import pytest
-from multicast_harness._internal.collect.boot_scripts import collect_boot_scripts
-from multicast_harness._internal.secrets import HIDDEN, redact_file
+
+from _mcast.secrets import HIDDEN, redact_file
+from _mcast_site.collect.boot_scripts import collect_boot_scripts
 
 SCRIPT = "/usr/local/sbin/tune"
 

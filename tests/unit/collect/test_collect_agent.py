@@ -6,8 +6,9 @@ import os
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.collect import agent
-from multicast_harness._internal.collect.items import file_items, request
+
+from _mcast_site.collect import agent
+from _mcast_site.collect.items import file_items, request
 
 
 def ask(operation, *timeout_s, **arguments):

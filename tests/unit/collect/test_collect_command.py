@@ -7,13 +7,14 @@ import tarfile
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.cli.configs.importing import command as import_command
-from multicast_harness._internal.collect.archive import Collection, write_archive
-from multicast_harness._internal.collect.items import Item, request
-from multicast_harness._internal.collect.ssh import Connection, SshOptions
-from multicast_harness._internal.collect.switches import SWITCHES
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.cli.configs.importing import command as import_command
+from _mcast_site.collect.archive import Collection, write_archive
+from _mcast_site.collect.items import Item, request
+from _mcast_site.collect.ssh import Connection, SshOptions
+from _mcast_site.collect.switches import SWITCHES
 
 
 def fake_ssh(script):

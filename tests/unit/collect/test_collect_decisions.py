@@ -4,12 +4,12 @@ import shlex
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from multicast_harness._internal.collect.firewall import collect_firewall
-from multicast_harness._internal.collect.logs import LogLimits, collect_logs
-from multicast_harness._internal.collect.probes import ProbeOptions, collect_probes
-from multicast_harness._internal.collect.rendezvous import Rendezvous
-from multicast_harness._internal.collect.state import collect_network
 
+from _mcast_site.collect.firewall import collect_firewall
+from _mcast_site.collect.logs import LogLimits, collect_logs
+from _mcast_site.collect.probes import ProbeOptions, collect_probes
+from _mcast_site.collect.rendezvous import Rendezvous
+from _mcast_site.collect.state import collect_network
 from tests.unit.collect.fake_node import make_node
 
 RULES = "*filter\n:INPUT DROP [0:0]\nCOMMIT\n"

@@ -1,9 +1,9 @@
 """The collector keeps the whole journal around failures, without its secrets."""
 
 import pytest
-from multicast_harness._internal.ingest.outputs.cluster.logs.classifier import find_activity
-from multicast_harness._internal.secrets import redact_journal
 
+from _mcast.secrets import redact_journal
+from _mcast_site.ingest.outputs.cluster.logs.classifier import find_activity
 from tests.unit.collect.journal_collection import LOG, collect
 
 

@@ -6,20 +6,20 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness._internal.collect import state
-from multicast_harness._internal.collect.archive import Collection, write_archive
-from multicast_harness._internal.collect.commands import LISTINGS, REPLICA_LISTINGS
-from multicast_harness._internal.collect.firewall import collect_firewall
-from multicast_harness._internal.collect.items import Item
-from multicast_harness._internal.collect.kernel_state import collect_kernel_state
-from multicast_harness._internal.collect.logs import LogLimits, _ends_of_boots, collect_logs
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.replica.kernel_state.listings import Recording
 
+from _mcast_site.collect import state
+from _mcast_site.collect.archive import Collection, write_archive
+from _mcast_site.collect.commands import LISTINGS, REPLICA_LISTINGS
+from _mcast_site.collect.firewall import collect_firewall
+from _mcast_site.collect.items import Item
+from _mcast_site.collect.kernel_state import collect_kernel_state
+from _mcast_site.collect.logs import LogLimits, _ends_of_boots, collect_logs
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.outputs.base.commands import normalise_command
+from _mcast_site.ingest.outputs.read import read
+from _mcast_site.replica.kernel_state.hosts import Snapshots
+from _mcast_site.replica.kernel_state.listings import Recording
 from tests.recordings import extract
 from tests.unit.collect.fake_node import make_node
 

@@ -1,11 +1,11 @@
 """The quoted values and command arguments of unknown programs reach neither an archive nor a report."""
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
-from multicast_harness._internal.secrets import redact_journal
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.secrets import redact_journal
+from _mcast_site.ingest.outputs.cluster.logs.host_messages import PROGRAMS
 from tests.unit.collect.journal_collection import LOG, collect
 
 HEADER = "2025-03-11T02:13:51+00:00 n1 "

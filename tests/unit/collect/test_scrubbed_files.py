@@ -4,17 +4,11 @@ import json
 
 import pytest
 import yaml
-from multicast_harness._internal.collect.state import _FILES
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.secrets import (
-    redact,
-    redact_links,
-    redact_log,
-    redact_output,
-    redact_rules,
-    redact_settings,
-)
+
+from _mcast.secrets import redact, redact_links, redact_log, redact_output, redact_rules, redact_settings
+from _mcast_site.collect.state import _FILES
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
 
 SECRET = "hunter2"
 KEY = "yAnz5TFlXXJte14tji3zlMNqhd2rYUIgJBgB3fBmk0A="

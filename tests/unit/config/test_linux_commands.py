@@ -1,7 +1,8 @@
 """Tests of the validator for native commands. No command is executed."""
 
 import pytest
-from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
+
+from _mcast.config.linux_commands import LinuxCommand, parse_command
 
 ALLOWED = """
 ip link add name bond0 type bond mode active-backup

@@ -1,12 +1,13 @@
 """The ``ovs-vsctl`` commands that a scenario may contain."""
 
 import pytest
-from multicast_harness._internal.engine.netns.hosts import commands, host_state
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.site.linux_commands import parse_command
-from multicast_harness._internal.site.ovs_commands import created_bridges
+
+from _mcast.config.linux_commands import parse_command
+from _mcast.config.ovs_commands import created_bridges
+from _mcast.engine.netns.hosts import commands, host_state
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.errors import HostError
+from _mcast.plan.build import build_all
 
 SCENARIO = """\
 scenario: Open vSwitch

@@ -3,9 +3,9 @@
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal import facts as f
-from multicast_harness._internal.facts import hosts as h
-from multicast_harness._internal.ingest.outputs.read import read
+from _mcast_site import facts as f
+from _mcast_site.facts import hosts as h
+from _mcast_site.ingest.outputs.read import read
 
 READINGS = [
     read(path.read_text(encoding="utf-8"), path.name)

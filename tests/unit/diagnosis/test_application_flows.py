@@ -3,14 +3,15 @@
 import json
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.formatting import cause_data
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.facts.flows import FlowSpecified
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.site.flows import FlowOrigin, parse_flow
+
+from _mcast.errors import ArgumentError
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.formatting import cause_data
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts.flows import FlowSpecified
+from _mcast_site.ingest.outputs.read import read
+from _mcast_site.model.flows import FlowOrigin, parse_flow
 
 GROUP = "239.1.2.3"
 FLOW = f"{GROUP}:5004"

@@ -1,13 +1,14 @@
 """The diagnosis uses the unicast datagrams in a capture, or lists them as not checked."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.diagnosis.traffic import Basis
-from multicast_harness._internal.facts import TotemSettings
-from multicast_harness._internal.facts.traffic import CorosyncVersion
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.diagnosis.traffic import Basis
+from _mcast_site.facts import TotemSettings
+from _mcast_site.facts.traffic import CorosyncVersion
+from _mcast_site.ingest.outputs.read import read
 
 LOG = "".join(
     f"Jun  2 08:00:0{second} n1 corosync[9]:   [TOTEM ] {message}\n"

@@ -3,10 +3,10 @@
 from importlib import import_module
 from pkgutil import walk_packages
 
-from multicast_harness._internal.diagnosis import topics
-from multicast_harness._internal.diagnosis.causes import DEFINITIONS
-from multicast_harness._internal.diagnosis.rule_types import CauseDefinition
-from multicast_harness._internal.diagnosis.topics.simulation import PredictedFailures
+from _mcast_site.diagnosis import topics
+from _mcast_site.diagnosis.causes import DEFINITIONS
+from _mcast_site.diagnosis.rule_types import CauseDefinition
+from _mcast_site.diagnosis.topics.simulation import PredictedFailures
 
 
 def test_every_defined_cause_is_listed_once():

@@ -1,6 +1,7 @@
 """Causes that only the combination of several pasted outputs shows."""
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 SPLIT = """\

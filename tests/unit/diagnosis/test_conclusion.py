@@ -3,10 +3,10 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.diagnosis import conclusion
-from multicast_harness._internal.diagnosis.tally import MAX_RUNS, SequenceTracker
-from multicast_harness._internal.facts import NothingHeard, PeerSilent
 
+from _mcast_site.diagnosis import conclusion
+from _mcast_site.diagnosis.tally import MAX_RUNS, SequenceTracker
+from _mcast_site.facts import NothingHeard, PeerSilent
 from tests.unit.diagnosis.figures import pair
 
 ALL, NONE = range(1, 601), range(0)

@@ -1,11 +1,12 @@
 """The network configuration of a host is compared with its ``ip`` listings."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.diagnosis.topics.hosts.configured_state import Part, deviations
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.diagnosis.topics.hosts.configured_state import Part, deviations
+from _mcast_site.ingest.outputs.read import read
 
 BRIDGE = "auto vmbr0\niface vmbr0 inet static\n address 10.6.18.10/24\n bridge-ports enp4s0\n"
 BOND = "auto bond0\niface bond0 inet static\n address 10.6.18.10/24\n bond-slaves eno1 eno2\n"

@@ -1,6 +1,7 @@
 """A degraded cluster, or outputs that contradict each other, never give a result without a fault."""
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 HOSTS = ("ash", "birch", "cedar")

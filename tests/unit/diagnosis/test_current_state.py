@@ -1,6 +1,7 @@
 """The diagnosis concerns the cluster's current state, and keeps past incidents and routine noise apart."""
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 DOWN = "corosync[7]:   [KNET  ] link: host: {} link: 0 is down"

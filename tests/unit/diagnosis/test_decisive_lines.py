@@ -1,8 +1,8 @@
 """The diagnosis uses the line that decides a case, and its summary names every fault."""
 
 import pytest
-from multicast_harness import diagnose_case
 
+from multicast_harness import diagnose_case
 from support.sites.collected_sites import corosync_conf, quorum_status, write_site
 
 CONFIGURATION = "root@n1:~# cat /etc/corosync/corosync.conf\n{}"

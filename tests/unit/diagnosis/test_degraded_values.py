@@ -5,12 +5,13 @@ from dataclasses import fields, is_dataclass
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnosis.diagnose import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.leads import find_leads
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import hosts, probes
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis.diagnose import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.leads import find_leads
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import hosts, probes
+from _mcast_site.ingest.outputs.read import read
 
 CAPTURES = sorted((Path(__file__).parent / "captured").glob("n?.txt"))
 HEALTHY = [fact for path in CAPTURES for fact in read(path.read_text(encoding="utf-8"), path.name).facts]

@@ -6,13 +6,13 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY, DEFINITIONS, KNOWN_CAUSES
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import (
-    is_link_local_alias,
-)
-from multicast_harness._internal.facts import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.causes import CAUSES_BY_KEY, DEFINITIONS, KNOWN_CAUSES
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.diagnosis.topics.multicast.probe_findings import is_link_local_alias
+from _mcast_site.facts import (
     ClusterLink,
     ClusterSeen,
     Family,
@@ -29,8 +29,6 @@ from multicast_harness._internal.facts import (
     TableOverflow,
     TotemSettings,
 )
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-
 from tests.unit.diagnosis.figures import answers, mesh, pair
 
 ALL, NONE = range(1, 601), range(0)

@@ -3,12 +3,10 @@
 import json
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_snooping_enabled,
-)
 
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.topics.multicast.switch_findings import find_snooping_enabled
+from multicast_harness import diagnose_case
 from tests.unit.diagnosis.link_status import statistics, status
 
 NODES = (1, 2, 3)

@@ -1,11 +1,12 @@
 """The diagnosis compares addresses and settings by value, whatever their spelling."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import ClusterSeen
-from multicast_harness._internal.facts.canonical import canonical_address
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import ClusterSeen
+from _mcast_site.facts.canonical import canonical_address
+from _mcast_site.ingest.outputs.read import read
 
 
 def config(host, totem="", quorum="", address="fd00:a::{}"):

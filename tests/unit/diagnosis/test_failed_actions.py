@@ -1,6 +1,7 @@
 """The cause of a stopped resource includes the node and the reason of its failed action."""
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 STATUS = (

@@ -4,12 +4,12 @@ import re
 import shutil
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal.case.presentation.text import case_lines
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text.colour import Painter
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.reporting.text.colour import Painter
+from _mcast_site.case.presentation.text import case_lines
+from multicast_harness import diagnose_case
 from tests.recordings import extract
 
 FIRST_SCREEN = 25

@@ -1,9 +1,9 @@
 """Rules that a firewall front end generated are changed through that front end."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, PORT, QDEVICE, cluster, on_n1, ufw, zone
 
 IGMP = "host-firewall-igmp"

@@ -3,6 +3,7 @@
 import json
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 QUORUM = "Quorum information\nNodes: 2\nRing ID: 1.a\nQuorate: Yes\nExpected votes: 2\nTotal votes: 2\n\n"

@@ -7,25 +7,15 @@ bridge above the bond of eth0 and eth1, and link 1 uses eth2. The interface eth3
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal import facts as f
-from multicast_harness._internal.diagnosis.diagnose import certainty, diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import hosts as h
-from multicast_harness._internal.facts.traffic import ClusterLayout
-from multicast_harness._internal.ingest.outputs.read import read
 
-from tests.unit.diagnosis.captured_hosts import (
-    AT,
-    DETOUR,
-    HEALTHY,
-    STRICT,
-    add,
-    change,
-    cut,
-    paste,
-    route,
-)
+from _mcast_site import facts as f
+from _mcast_site.diagnosis.diagnose import certainty, diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import hosts as h
+from _mcast_site.facts.traffic import ClusterLayout
+from _mcast_site.ingest.outputs.read import read
+from tests.unit.diagnosis.captured_hosts import AT, DETOUR, HEALTHY, STRICT, add, change, cut, paste, route
 
 NO_CARRIER = ("NO-CARRIER", "BROADCAST", "MULTICAST", "UP")
 

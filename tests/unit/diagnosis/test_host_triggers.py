@@ -4,16 +4,17 @@ from datetime import UTC, datetime, timedelta
 from io import BytesIO
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.coinciding import find_coinciding_lines
-from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.facts.traffic import ClusterLayout, ConfiguredNode
-from multicast_harness._internal.facts.triggers import TriggerKind
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.coinciding import find_coinciding_lines
+from _mcast_site.diagnosis.incidents.triggers import find_triggers
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.facts.traffic import ClusterLayout, ConfiguredNode
+from _mcast_site.facts.triggers import TriggerKind
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 ONSET = datetime(2025, 3, 11, 2, 14, tzinfo=UTC)
 DAY = 86400

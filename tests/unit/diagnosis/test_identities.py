@@ -3,18 +3,12 @@
 import io
 
 import pytest
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.identities import (
-    find_mac_owner,
-    renamed_adapters,
-)
-from multicast_harness._internal.facts.hosts import (
-    ConfiguredInterface,
-    Interface,
-    Neighbour,
-)
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.hosts.identities import find_mac_owner, renamed_adapters
+from _mcast_site.facts.hosts import ConfiguredInterface, Interface, Neighbour
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 FIRST, SECOND, GUEST = "02:00:00:00:03:01", "02:00:00:00:03:02", "bc:24:11:00:00:15"
 ADDRESS = "10.0.0.3"

@@ -10,19 +10,16 @@ from io import BytesIO
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.types import Scope
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.facts.traffic import (
-    ClusterLayout,
-    ConfiguredNode,
-    RunningDaemons,
-)
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.types import Scope
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.facts.traffic import ClusterLayout, ConfiguredNode, RunningDaemons
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 RECORDED = Path(__file__).parent / "recorded_logs"
 START = datetime(2025, 3, 3, 12, tzinfo=UTC)

@@ -5,11 +5,12 @@ import random
 import re
 
 import pytest
+
+from _mcast.errors import ExitCode
+from _mcast_site.case.reading import _is_essential
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.ingest.bundles import Unread
 from multicast_harness import diagnose_case
-from multicast_harness._internal.case.reading import _is_essential
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.bundles import Unread
 
 NODES = {2: "ash", 5: "birch", 11: "cedar"}
 """The node IDs differ from the positions, and sort differently as text."""

@@ -1,9 +1,10 @@
 """keepalived drops the packets to a virtual address if accept mode is off, as it is in strict mode."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.ingest.outputs.read import read
 
 NFT = (
     "root@lb1:~# nft list ruleset\ntable ip keepalived {\n set vips {\n  type ipv4_addr\n"

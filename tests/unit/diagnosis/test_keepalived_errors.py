@@ -3,10 +3,11 @@
 import io
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 MASTER, BACKUP, FAULT = (f"(web) Entering {state} STATE" for state in ("MASTER", "BACKUP", "FAULT"))
 START, FAILED, PASSED = "Starting Keepalived v2.2.7", "VRRP_Script(db) failed", "VRRP_Script(db) succeeded"

@@ -3,9 +3,10 @@
 import json
 
 import pytest
+
+from _mcast_site.diagnosis.formatting import fact_data
+from _mcast_site.ingest.outputs.read import read
 from multicast_harness import diagnose_case
-from multicast_harness._internal.diagnosis.formatting import fact_data
-from multicast_harness._internal.ingest.outputs.read import read
 
 VIP = "10.1.0.9"
 MASTER, BACKUP, FAULT = (f"(web) Entering {state} STATE" for state in ("MASTER", "BACKUP", "FAULT"))

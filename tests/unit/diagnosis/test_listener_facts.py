@@ -2,18 +2,13 @@
 
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.listener_facts import facts_from_summary
-from multicast_harness._internal.facts import (
-    Family,
-    GroupFlooded,
-    NoQuerier,
-    QuerierSeen,
-)
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.wire import ethernet, ipv4
-from multicast_harness._internal.net.wire.membership import Query
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening.listener import Listener
+from _mcast.net.wire import ethernet, ipv4
+from _mcast.net.wire.membership import Query
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.listener_facts import facts_from_summary
+from _mcast_site.facts import Family, GroupFlooded, NoQuerier, QuerierSeen
 
 
 def query(source="10.0.0.254", **says):

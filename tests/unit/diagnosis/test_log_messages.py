@@ -7,14 +7,15 @@ from datetime import UTC, datetime, timedelta
 from io import BytesIO
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.traffic import ClusterLayout, ConfiguredNode
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.traffic import ClusterLayout, ConfiguredNode
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 START = datetime(2025, 3, 3, 12, tzinfo=UTC)
 PCI = "0000:01:00.0"

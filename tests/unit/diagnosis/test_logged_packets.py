@@ -1,8 +1,9 @@
 """Log lines about single packets: dropped replies to service discovery, and packets on a wrong interface."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.ingest.outputs.read import read
 
 DROP = "[81.1] [UFW BLOCK] IN=eth0 OUT= SRC=10.0.0.9 DST=10.0.0.5 LEN=99 PROTO=UDP SPT=1900 DPT=40001\n"
 UFW = "ufw status\nStatus: active\n\nTo  Action  From\n--  ------  ----\n1900/udp  ALLOW  Anywhere\n"

@@ -3,11 +3,11 @@
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import LinkDirection
-from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.hosts.link_directions import LinkDirection
+from _mcast_site.health.observation import observe
+from _mcast_site.ingest.load import load_site
 from tests.unit.diagnosis.link_status import statistics, status
 
 NOW_S = datetime(2025, 3, 3, 12, tzinfo=UTC).timestamp()

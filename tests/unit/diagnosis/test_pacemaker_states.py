@@ -1,6 +1,7 @@
 """Only the normal states in Pacemaker's status output give a result without a fault."""
 
 import pytest
+
 from multicast_harness import diagnose_case
 
 DC = "a (version 2.1.5) - partition with quorum"

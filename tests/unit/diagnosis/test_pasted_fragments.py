@@ -1,7 +1,8 @@
 """The opening sentences and the candidate causes for short pasted fragments."""
 
 import pytest
-from multicast_harness._internal.api.diagnosing import diagnose_case
+
+from _mcast_site.api.diagnosing import diagnose_case
 
 UNLOADING = "corosync[7]:   [SERV  ] Unloading all Corosync service engines."
 UNIT_FAILED = "systemd[1]: corosync.service: Failed with result 'exit-code'."

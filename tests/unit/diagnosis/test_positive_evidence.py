@@ -4,15 +4,16 @@ import io
 import json
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.procedures import Procedure
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 from multicast_harness import diagnose_case
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.procedures import Procedure
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
 
 RING = "corosync[7]: [TOTEM ] A new membership (1.a) was formed. Members joined: 3"
 MEMBERS = "corosync[7]: [QUORUM] Members[3]: 1 2 3"

@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES, Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import (
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.causes import KNOWN_CAUSES, Cause
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import (
     Fact,
     Family,
     Filtered,
@@ -22,9 +23,8 @@ from multicast_harness._internal.facts import (
     Snooping,
     TunnelGroup,
 )
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.ingest.outputs.read import read
-
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.ingest.outputs.read import read
 from tests.unit.diagnosis.figures import pair
 
 ROUTER = QuerierSeen(family=Family.IGMP, address="10.9.0.9", version=3, vlan="20", interval_s=125.0)

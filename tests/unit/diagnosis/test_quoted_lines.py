@@ -1,18 +1,14 @@
 """The report of a pasted log quotes distinct lines, and does not blame the network for other failures."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.coinciding import find_coinciding_lines
-from multicast_harness._internal.diagnosis.topics.pacemaker.resource_findings import states_reason
-from multicast_harness._internal.facts.event_kinds import (
-    FENCED_FOR_RESOURCE,
-    FENCED_ON_REQUEST,
-    FENCING_FAILED,
-    EventKind,
-)
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.secrets import redact_journal
+
+from _mcast.secrets import redact_journal
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.coinciding import find_coinciding_lines
+from _mcast_site.diagnosis.topics.pacemaker.resource_findings import states_reason
+from _mcast_site.facts.event_kinds import FENCED_FOR_RESOURCE, FENCED_ON_REQUEST, FENCING_FAILED, EventKind
+from _mcast_site.ingest.outputs.read import read
 
 FENCER = "pacemaker-fenced[4]:  notice: "
 SCHEDULER = "pacemaker-schedulerd[5]:  warning: "

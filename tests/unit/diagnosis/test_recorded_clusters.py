@@ -3,13 +3,13 @@
 import re
 
 import pytest
-from multicast_harness._internal.case.reading import apply_rules, require_health
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.observed_state import observed_faults
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.case.reading import apply_rules, require_health
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.observed_state import observed_faults
 from tests.recordings import extract
 
 HA_STATUS = """\

@@ -3,11 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal import facts as f
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.facts import hosts as h
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast_site import facts as f
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.facts import hosts as h
+from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, NODES, PORT, cluster, on_n1
 from tests.unit.diagnosis.captured_hosts import DETOUR, HEALTHY, STRICT, add, change, cut, paste
 from tests.unit.diagnosis.figures import mesh

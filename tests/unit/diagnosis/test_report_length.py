@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast.reporting.summary import Summary
+from _mcast.reporting.text.colour import Painter
+from _mcast_site.case.presentation import content
+from _mcast_site.case.presentation.text import MAX_LINES, case_lines
 from multicast_harness import diagnose_case
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.presentation import content
-from multicast_harness._internal.case.presentation.text import MAX_LINES, case_lines
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.text.colour import Painter
 
 WARNING = "the nodes cannot communicate until all of them have restarted"
 GUESS = AssumptionCode.NODE_PLACEMENT.assumption(file="sw1.cfg", reason="n1 is assumed to use port 1")

@@ -5,13 +5,13 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import facts as f
-from multicast_harness._internal.diagnosis import conclusion, diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.health import shows_health
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast_site import facts as f
+from _mcast_site.diagnosis import conclusion, diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.health import shows_health
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.ingest.outputs.read import read
 from tests.unit.diagnosis.figures import pair
 
 EXPORTED = [getattr(f, name) for name in f.__all__]

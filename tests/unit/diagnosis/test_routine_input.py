@@ -3,15 +3,16 @@
 from dataclasses import replace
 
 import pytest
+
+from _mcast.errors import ExitCode
+from _mcast_site.diagnosis.advice import with_missing_commands
+from _mcast_site.diagnosis.cause_types import Cause, FaultSite
+from _mcast_site.diagnosis.causes import CAUSES_BY_KEY
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.placeholders import with_real_names
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts import switch_state as s
 from multicast_harness import diagnose_case
-from multicast_harness._internal.diagnosis.advice import with_missing_commands
-from multicast_harness._internal.diagnosis.cause_types import Cause, FaultSite
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.placeholders import with_real_names
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts import switch_state as s
 
 SELECTED = "chronyd[5]: Selected source 10.0.0.9"
 STOPPED = "systemd[1]: Stopped pacemaker.service - Pacemaker High Availability Cluster Manager."

@@ -1,9 +1,10 @@
 """The settings of a running corosync are compared with its file and with the other nodes."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.ingest.outputs.read import read
 
 DERIVED = (
     "totem.interface.0.bindnetaddr (str) = 10.20.30.11",

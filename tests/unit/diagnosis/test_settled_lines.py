@@ -3,10 +3,10 @@
 import json
 
 import pytest
-from multicast_harness._internal.case.reading import apply_rules
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast.errors import ExitCode
+from _mcast_site.case.reading import apply_rules
+from _mcast_site.ingest.load import load_site
 from support.sites.collected_sites import INTERFACES, NODES, interfaces_file, write_site
 
 JOURNAL = "journalctl -u corosync"

@@ -1,9 +1,10 @@
 """The diagnosis of shortened status output, unexplained symptoms and transient events."""
 
 import pytest
-from multicast_harness._internal.api.diagnosing import diagnose_case
-from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.api.diagnosing import diagnose_case
+from _mcast_site.diagnosis.causes import KNOWN_CAUSES
+from _mcast_site.ingest.outputs.read import read
 
 QUORUM = """Quorum information
 ------------------

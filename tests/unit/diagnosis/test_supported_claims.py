@@ -3,20 +3,18 @@
 from dataclasses import replace
 
 import pytest
+
+from _mcast_site import facts as f
+from _mcast_site.diagnosis import diagnose, risks
+from _mcast_site.diagnosis.advice import with_fitting_remedy, with_missing_commands
+from _mcast_site.diagnosis.cause_types import Cause, Provided
+from _mcast_site.diagnosis.causes import CAUSES_BY_KEY
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import hosts as h
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.traffic import RunningDaemons
+from _mcast_site.health.observation import observe
 from multicast_harness import diagnose_case
-from multicast_harness._internal import facts as f
-from multicast_harness._internal.diagnosis import diagnose, risks
-from multicast_harness._internal.diagnosis.advice import (
-    with_fitting_remedy,
-    with_missing_commands,
-)
-from multicast_harness._internal.diagnosis.cause_types import Cause, Provided
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import hosts as h
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.traffic import RunningDaemons
-from multicast_harness._internal.health.observation import observe
 
 NODES = ("n1", "n2")
 

@@ -1,8 +1,9 @@
 """The output of ps distinguishes a suspended corosync from one that runs."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.ingest.outputs.read import read
 
 AUX_HEADER = "USER         PID %CPU %MEM    VSZ   RSS TTY      STAT START   TIME COMMAND\n"
 AUX_ROW = "root         811  0.3  0.2 180976 68008 ?        {} 20:27   0:00 {}\n"

@@ -4,17 +4,14 @@ from datetime import datetime, timedelta
 from functools import cache
 
 import pytest
-from multicast_harness._internal.case.recommendation import port_steps
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import (
-    find_switch_triggers,
-    log_offset,
-    switch_views,
-)
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.case.recommendation import port_steps
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.switch_triggers import find_switch_triggers, log_offset, switch_views
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts.disable_reasons import DISABLE_REASONS
+from _mcast_site.ingest.outputs.read import read
 
 ONSET = datetime(2025, 3, 11, 2, 14)
 NODES = (1, 2, 3)

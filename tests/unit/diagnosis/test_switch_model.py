@@ -1,15 +1,11 @@
 """The diagnosis reads the ports of a switch from its device model."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import (
-    ClusterSeen,
-    DescribedPort,
-    DescribedPorts,
-    Place,
-)
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import ClusterSeen, DescribedPort, DescribedPorts, Place
+from _mcast_site.ingest.outputs.read import read
 
 NODES = ("n1", "n2", "n3")
 N2 = "interface Gi1/0/2\n "

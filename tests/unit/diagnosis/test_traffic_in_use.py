@@ -1,24 +1,17 @@
 """The diagnosis evaluates firewalls and switches for the traffic that the cluster uses."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnosis.assessment import assess
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.formatting import fact_data
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.diagnosis.topics.firewall.firewall_findings import (
-    firewalls_accept_cluster,
-)
-from multicast_harness._internal.diagnosis.traffic import Basis
-from multicast_harness._internal.facts import (
-    ClusterLink,
-    ClusterSeen,
-    Family,
-    NoQuerier,
-)
-from multicast_harness._internal.facts.traffic import CorosyncVersion, VrrpInUse
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.assessment import assess
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.formatting import fact_data
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.diagnosis.topics.firewall.firewall_findings import firewalls_accept_cluster
+from _mcast_site.diagnosis.traffic import Basis
+from _mcast_site.facts import ClusterLink, ClusterSeen, Family, NoQuerier
+from _mcast_site.facts.traffic import CorosyncVersion, VrrpInUse
+from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, NODES, PORT, QDEVICE, cluster, on_n1, probable, ufw, zone
 
 STATEFUL = "-P INPUT DROP\n-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n"

@@ -1,11 +1,11 @@
 """The examples with booted nodes stay valid, although CI runs only one of them."""
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.image_sources import parse_source
-from multicast_harness._internal.scenario.sections.images import Image
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.image_sources import parse_source
+from _mcast.scenario.sections.images import Image
 from support import REPOSITORY
 from support.scenarios.system_image import SYSTEM_IMAGE
 

@@ -4,8 +4,8 @@ import re
 import runpy
 from pathlib import Path
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
+from _mcast_site.diagnosis.cause_types import KnownCause
+from _mcast_site.diagnosis.causes import CAUSES_BY_KEY
 
 DOCS = Path(__file__).parents[3] / "docs"
 PAGE = (DOCS / "reference/causes.md").read_text(encoding="utf-8")

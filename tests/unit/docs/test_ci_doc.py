@@ -9,10 +9,11 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness._internal.engine.kernels import building
-from multicast_harness._internal.engine.kernels import cache as kernel_cache
-from multicast_harness._internal.engine.netns.linux import error_hints
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine.kernels import building
+from _mcast.engine.kernels import cache as kernel_cache
+from _mcast.engine.netns.linux import error_hints
+from _mcast.errors import HostError
 
 ROOT = Path(__file__).parents[3]
 REAL_PYTHON = sys.executable
@@ -230,7 +231,7 @@ echo >>"$BUILD_LOG"
 "$VENV/bin/mcast" kernel list && exit 1
 install -D /bin/true "$XDG_CACHE_HOME/multicast-harness/kernels/6.1.0{mark}/linux"
 """
-ENGINE = "harness/multicast_harness/_internal/engine"
+ENGINE = "harness/_mcast/engine"
 
 
 @pytest.fixture

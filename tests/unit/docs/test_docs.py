@@ -8,15 +8,16 @@ from pathlib import Path
 
 import click
 import pytest
-from multicast_harness._internal import pytest_plugin
-from multicast_harness._internal.cli import cli, execute
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.probes import listen, omping_arguments
-from multicast_harness._internal.scenario.loader import files, load
-from multicast_harness._internal.scenario.profiles import read_profile
-from multicast_harness._internal.scenario.schema import schema_for_scenarios
-from multicast_harness._internal.scenario.source import read
+
+from _mcast import pytest_plugin
+from _mcast.cli import cli, execute
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.plan.build import build
+from _mcast.scenario.loader import files, load
+from _mcast.scenario.profiles import read_profile
+from _mcast.scenario.schema import schema_for_scenarios
+from _mcast.scenario.source import read
+from _mcast_site.probes import listen, omping_arguments
 
 ROOT = Path(__file__).parents[3]
 DOCUMENTS = [

@@ -8,14 +8,15 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.facts import QuerierSeen
-from multicast_harness._internal.ingest.configs import read as configurations
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.outputs import read
-from multicast_harness._internal.ingest.outputs.base.output_format import build_prefilter
-from multicast_harness._internal.site.devices import State
+
+from _mcast_site.emit import data
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.facts import QuerierSeen
+from _mcast_site.ingest.configs import read as configurations
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.outputs import read
+from _mcast_site.ingest.outputs.base.output_format import build_prefilter
+from _mcast_site.model.devices import State
 
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")

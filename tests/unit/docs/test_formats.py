@@ -11,21 +11,17 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.analysis.comparison.model import (
-    Comparison,
-    Difference,
-    DifferenceKind,
-    Tolerance,
-)
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.record import KINDS
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.facts import DescribedFact
-from multicast_harness._internal.facts.experiments import ResetSetting
-from multicast_harness._internal.net.protocols.causes import TableChangeCause
-from multicast_harness._internal.reporting.text.comparison import as_data
-from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.testing.platforms.table import HEADINGS, Row, data
+
+from _mcast.analysis.comparison.model import Comparison, Difference, DifferenceKind, Tolerance
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.record import KINDS
+from _mcast.cli import execute
+from _mcast.net.protocols.causes import TableChangeCause
+from _mcast.reporting.text.comparison import as_data
+from _mcast.scenario.profiles import load
+from _mcast.testing.platforms.table import HEADINGS, Row, data
+from _mcast_site.facts import DescribedFact
+from _mcast_site.facts.experiments import ResetSetting
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
 

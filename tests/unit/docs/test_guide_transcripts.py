@@ -5,8 +5,8 @@ commands that neither test runs.
 """
 
 import pytest
-from multicast_harness import load
 
+from multicast_harness import load
 from support.processes.transcripts import follow, matches
 
 pytestmark = pytest.mark.usefixtures("warm_python")

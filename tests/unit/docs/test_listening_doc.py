@@ -6,12 +6,11 @@ import textwrap
 from ipaddress import ip_address
 from pathlib import Path
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire import ethernet, ipv4
-from multicast_harness._internal.net.wire.membership import Query, Report
-from multicast_harness._internal.net.wire.pcap import PcapWriter
-from multicast_harness._internal.probes.listen import main
-
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire import ethernet, ipv4
+from _mcast.net.wire.membership import Query, Report
+from _mcast.net.wire.pcap import PcapWriter
+from _mcast_site.probes.listen import main
 from support.processes.transcripts import matches
 
 DOCUMENT = Path(__file__).parents[3] / "docs/guides/live-tools.md"

@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.network.limits import refusals
-from multicast_harness._internal.scenario.loader import files, load
-from multicast_harness._internal.scenario.model import VariantRole
 
+from _mcast.engine.netns.network.limits import refusals
+from _mcast.scenario.loader import files, load
+from _mcast.scenario.model import VariantRole
 from support.scenarios.bundled import PLANS
 
 ROOT = Path(__file__).parents[3]

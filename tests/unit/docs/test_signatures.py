@@ -8,9 +8,9 @@ import inspect
 import re
 from inspect import Parameter
 
-import multicast_harness
 import pytest
 
+import multicast_harness
 from support import REPOSITORY
 
 PAGES = ("python-api.md", "programs.md", "fault-schedules.md")

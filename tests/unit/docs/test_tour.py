@@ -6,8 +6,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 ROOT = Path(__file__).parents[3]
 SOURCE = ROOT / "harness/multicast_harness/_internal"

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import click
 import pytest
-from multicast_harness._internal.cli import cli
 
+from _mcast.cli import cli
 from support.processes.transcripts import EXIT_CODES_WITH_BARE_COMMANDS, commands, reason_not_to_run
 
 ROOT = Path(__file__).parents[3]

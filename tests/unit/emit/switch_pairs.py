@@ -2,8 +2,7 @@
 
 from functools import partial
 
-from multicast_harness._internal.ingest.configs.read import read
-
+from _mcast_site.ingest.configs.read import read
 from support.changes import random_switches
 
 NOTATIONS = {

@@ -3,11 +3,12 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.candidates import candidate_changes
-from multicast_harness._internal.search.fix.search import apply_changes
+
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.search.fix.candidates import candidate_changes
+from _mcast_site.search.fix.search import apply_changes
 
 NETWORK = """\
     scenario: much that can be changed

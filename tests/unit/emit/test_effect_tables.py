@@ -5,17 +5,17 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.change_check.switches.change import is_setting
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.differences import cisco_blocks, routeros_items, write_change
-from multicast_harness._internal.emit.effects import EffectTable
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.tickets import cisco_syntax
 
+from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.changes.change_check.switches.change import is_setting
+from _mcast_site.emit import data
+from _mcast_site.emit.differences import cisco_blocks, routeros_items, write_change
+from _mcast_site.emit.effects import EffectTable
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.ingest.configs.base.classify import rule_for
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.tickets import cisco_syntax
 from tests.unit.emit.switch_pairs import NOTATIONS, pair
 
 GOLDEN = Path(__file__).parents[2] / "golden" / "configurations"

@@ -1,10 +1,11 @@
 """Every emitted step changes a setting, and its undo commands restore the earlier value."""
 
 import pytest
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.network import commands_for_changes, commands_from_defaults
-from multicast_harness._internal.scenario.profiles import load, names
-from multicast_harness._internal.scenario.sections.network import Network
+
+from _mcast.scenario.profiles import load, names
+from _mcast.scenario.sections.network import Network
+from _mcast_site.emit import data
+from _mcast_site.emit.network import commands_for_changes, commands_from_defaults
 
 PROFILES = [name for name in names() if data.platform_for_profile(name) is not None]
 

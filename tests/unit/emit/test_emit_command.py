@@ -5,9 +5,10 @@ import textwrap
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.emit import command as emit
-from multicast_harness._internal.cli.configs.fix import command as fix
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
+from _mcast_site.cli.configs.emit import command as emit
+from _mcast_site.cli.configs.fix import command as fix
 
 FORGETS = """\
     scenario: two switches that forget

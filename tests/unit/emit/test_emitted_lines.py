@@ -3,16 +3,17 @@
 from ipaddress import IPv4Network
 
 import pytest
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.emit.settings import settings_of
-from multicast_harness._internal.emit.steps import describe_setting, steps_between
-from multicast_harness._internal.emit.substitution import TemplateValues, template_fields
-from multicast_harness._internal.ingest.configs.read import PLATFORMS, read
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.scenario.profiles import names as profiles
-from multicast_harness._internal.scenario.sections.switches import Switch
+
+from _mcast.scenario.profiles import load
+from _mcast.scenario.profiles import names as profiles
+from _mcast.scenario.sections.switches import Switch
+from _mcast_site.emit import data
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.emit.settings import settings_of
+from _mcast_site.emit.steps import describe_setting, steps_between
+from _mcast_site.emit.substitution import TemplateValues, template_fields
+from _mcast_site.ingest.configs.read import PLATFORMS, read
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
 
 WITHOUT_LINES = {"class-a", "class-b", "class-c", "class-d", "rfc-4541", "netiron", "vmware-vss"}
 """Profiles of no platform, of one whose lines nobody has read, and of a switch that has no settings."""

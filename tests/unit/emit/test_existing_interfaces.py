@@ -3,14 +3,15 @@
 import re
 
 import pytest
-from multicast_harness._internal.api.importing import imported_text
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.emit.network import commands_for_changes
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.site_options import SiteOptions
 from pydantic import TypeAdapter
+
+from _mcast.scenario.sections.network import Network
+from _mcast.scenario.source import parse, to_data
+from _mcast_site.api.importing import imported_text
+from _mcast_site.emit import data
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.emit.network import commands_for_changes
+from _mcast_site.site_options import SiteOptions
 
 JUNOS = """\
 set version 12.3R12.4

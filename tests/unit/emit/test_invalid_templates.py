@@ -3,10 +3,11 @@
 import shutil
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.rollout import disable_bridge_snooping
-from multicast_harness._internal.errors import ExitCode, ScenarioError
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast_site.emit import data
+from _mcast_site.emit.rollout import disable_bridge_snooping
 
 SCENARIO = """\
 scenario: One switch with a querier

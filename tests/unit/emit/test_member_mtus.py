@@ -1,10 +1,11 @@
 """AOS-CX configures the MTU of a LAG on its members."""
 
 import pytest
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.site.switchports import switchports
+
+from _mcast.scenario.loader import load
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.switchports import switchports
 
 CONFIGURATION = """\
 !Version ArubaOS-CX FL.10.10.1000

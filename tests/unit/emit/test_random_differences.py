@@ -1,18 +1,18 @@
 """The commands for random pairs of configurations lead from the old version to the new one, and back."""
 
 import pytest
-from multicast_harness._internal.emit.differences import (
+
+from _mcast_site.emit.differences import (
     intermediate_configurations,
     list_checks,
     settings_differ,
     verify_commands,
     write_change,
 )
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.switchports import switchports
-
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.switchports import switchports
 from support.changes import random_switches
 from tests.unit.emit.switch_pairs import NOTATIONS, pair
 

@@ -2,11 +2,11 @@
 
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.emit.settings import ScenarioSetting, settings_of
-from multicast_harness._internal.emit.steps import steps_between
-from multicast_harness._internal.scenario.sections.switches import Switch
+from _mcast.scenario.sections.switches import Switch
+from _mcast_site.emit import data
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.emit.settings import ScenarioSetting, settings_of
+from _mcast_site.emit.steps import steps_between
 
 CISCO = data.platform("cisco-ios")
 

@@ -1,15 +1,16 @@
 """The commands for particular changes, compared with the syntax in the vendors' manuals."""
 
 import pytest
-from multicast_harness._internal.emit.differences import (
+
+from _mcast_site.emit.differences import (
     intermediate_configurations,
     list_checks,
     settings_differ,
     verify_commands,
     write_change,
 )
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.site_network.switches import SiteSwitch
 
 IOS, NXOS, EOS = "cisco-ios", "cisco-nxos", "arista-eos"
 PORT = "interface GigabitEthernet1/0/1"

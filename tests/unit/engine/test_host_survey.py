@@ -3,10 +3,11 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.netns.external.survey import Survey
 from scapy.layers.inet import IP, UDP
 from scapy.layers.l2 import LLC, SNAP, Dot3, Ether
+
+from _mcast.engine.common.real_switch import RealSwitch
+from _mcast.engine.netns.external.survey import Survey
 
 MAC = "02:00:00:00:00:01"
 QUERY = Ether(src=MAC, dst="01:00:5e:00:00:01") / IP(src="10.0.0.1", dst="224.0.0.1", proto=2, ttl=1)

@@ -6,16 +6,16 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import result_assumptions
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine import host_checks, lab_choice
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.kernels import cache, support
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.virtual import VirtualBackend, memory
-from multicast_harness._internal.plan.build import build_variants
 
+from _mcast.analysis.verdicts.model import result_assumptions
+from _mcast.cli import execute
+from _mcast.engine import host_checks, lab_choice
+from _mcast.engine.common.real_switch import RealSwitch
+from _mcast.engine.kernels import cache, support
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.virtual import VirtualBackend, memory
+from _mcast.plan.build import build_variants
 from support import REPOSITORY
 
 pytestmark = pytest.mark.skipif(not support.is_supported_host(), reason="needs Linux on x86-64; fix: use one")

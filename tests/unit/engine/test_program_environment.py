@@ -1,9 +1,10 @@
 """The environment and the default backend of user programs."""
 
 import pytest
-from multicast_harness._internal.engine.common import environment
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.runner import backends
+
+from _mcast.engine.common import environment
+from _mcast.engine.kernels import cache
+from _mcast.engine.runner import backends
 
 
 def test_fixed_environment_keeps_only_runtime_variables_and_those_of_the_test(monkeypatch):

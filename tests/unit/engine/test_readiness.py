@@ -1,8 +1,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.engine import readiness
-from multicast_harness._internal.engine.host_checks import (
+
+from _mcast.engine import readiness
+from _mcast.engine.host_checks import (
     BONDING,
     COROSYNC,
     MMDEBSTRAP,
@@ -11,8 +12,8 @@ from multicast_harness._internal.engine.host_checks import (
     VLANS,
     Finding,
 )
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.errors import HostError
+from _mcast.engine.kernels import cache
+from _mcast.errors import HostError
 
 
 @pytest.mark.parametrize(

@@ -3,9 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from multicast_harness._internal.health.comparison import (
+
+from _mcast.analysis.verdicts.redundancy import DownLink
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
+from _mcast_site.health.comparison import (
     DEVICE,
     GROUP,
     ONSET,
@@ -15,7 +16,7 @@ from multicast_harness._internal.health.comparison import (
     Property,
     pattern_of,
 )
-from multicast_harness._internal.health.symptom import Symptom, View
+from _mcast_site.health.symptom import Symptom, View
 
 NODES = {name: name for name in "abc"}
 

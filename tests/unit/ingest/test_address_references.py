@@ -3,9 +3,10 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.ingest.address_references import address_ranges, lines_matching, name_pattern
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.content import from_bytes
+
+from _mcast_site.ingest.address_references import address_ranges, lines_matching, name_pattern
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.content import from_bytes
 
 
 def file_with(text):

@@ -3,8 +3,8 @@
 import shutil
 
 import pytest
-from multicast_harness import diagnose_case
 
+from multicast_harness import diagnose_case
 from support.sites.sosreports import write_sosreport
 
 STOCK = "totem {\nversion: 2\n}\nnodelist {\nnode {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n"

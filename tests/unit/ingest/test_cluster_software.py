@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.bundles import Snapshot
-from multicast_harness._internal.ingest.draft.fencing import StackSign, identify_stack
-from multicast_harness._internal.ingest.host_systems import host_system, is_proxmox
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.valid_draft import draft_site
-from multicast_harness._internal.site_options import SiteOptions
+
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.bundles import Snapshot
+from _mcast_site.ingest.draft.fencing import StackSign, identify_stack
+from _mcast_site.ingest.host_systems import host_system, is_proxmox
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.valid_draft import draft_site
+from _mcast_site.site_options import SiteOptions
 
 COROSYNC, INTERFACES = "etc/corosync/corosync.conf", "etc/network/interfaces"
 NODES = "nodelist {\n node {\n  name: n1\n  nodeid: 1\n  ring0_addr: 10.0.0.1\n }\n}\n"

@@ -3,17 +3,18 @@
 import json
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import HostFirewalls
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
-from multicast_harness._internal.plan.settings.firewall import uses_legacy
-from multicast_harness._internal.site.firewall import parse_rule_lines
-from multicast_harness._internal.site.hosts import HostInterface
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast.plan.settings.firewall import uses_legacy
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.diagnosis.topics.firewall.host_firewall import HostFirewalls
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.ingest.outputs.read import read
+from _mcast_site.model.firewall import parse_rule_lines
+from _mcast_site.model.hosts import HostInterface
 
 COROSYNC = """totem {
   version: 2

@@ -3,25 +3,14 @@
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.emit.hosts import _of_firewall
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.node_firewalls import (
-    SiteFirewalls,
-    compile_node_firewall,
-    removal_commands,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMP,
-    TCP,
-    UDP,
-    ConntrackState,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.scenario.sections.firewall import Firewall
-from multicast_harness._internal.site.linux_commands import check_command
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.linux_commands import check_command
+from _mcast.net.protocols.firewall.packet import ICMP, TCP, UDP, ConntrackState, Direction, Packet
+from _mcast.scenario.sections.firewall import Firewall
+from _mcast_site.emit.hosts import _of_firewall
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.node_firewalls import SiteFirewalls, compile_node_firewall, removal_commands
 from tests.unit.ingest.cluster_files import CLUSTER
 
 PROFILE = "[connection]\nid=eno1\ntype=ethernet\n{}[ipv4]\nmethod=manual\naddress1=10.1.0.1/24\n"

@@ -6,12 +6,12 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from multicast_harness import check_change, diagnose_case
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.load import load_site
+from multicast_harness import check_change, diagnose_case
 from support.changes.labelled_edits.sites import PLATFORMS, Site
 from support.sites.pasted_sessions import KNET_CONF, NODES, interfaces, status, switch, write
 

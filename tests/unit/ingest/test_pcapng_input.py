@@ -1,8 +1,9 @@
 """A capture in pcapng format is rejected with the commands that convert it."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import InputFileError, open_inputs
-from multicast_harness._internal.ingest.file_parser import FileParser
+
+from _mcast_site.ingest.bundles import InputFileError, open_inputs
+from _mcast_site.ingest.file_parser import FileParser
 
 
 @pytest.mark.parametrize(("name", "converted"), [("a.pcapng", "a.pcap"), ("a.pcap", "a.converted.pcap")])

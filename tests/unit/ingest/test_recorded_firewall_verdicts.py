@@ -4,10 +4,10 @@ import json
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, Direction, Packet
 
+from _mcast.net.protocols.firewall.packet import ICMP, Direction, Packet
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
 from tests.recordings import extract
 
 ADDRESSES = {"vmbr0": "192.168.40.12", "eno2": "10.10.10.2", "eno3": "10.10.20.2"}

@@ -4,10 +4,10 @@ import json
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
 
+from _mcast_site.ingest.bundles import open_inputs
+from _mcast_site.ingest.bundles.limits import InputFileError
+from _mcast_site.replica.kernel_state.hosts import Snapshots
 from support.sites.recorded_interfaces import PORT, RULES, UP, bonded, bridged, link, plain
 
 

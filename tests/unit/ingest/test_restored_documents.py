@@ -3,21 +3,12 @@
 import json
 
 import pytest
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    AUTHKEY,
-    COROSYNC,
-    HOSTS,
-    KEEPALIVED,
-)
-from multicast_harness._internal.replica.kernel_state.documents import (
-    document_suspects,
-    read_documents,
-    share_unknown_keys,
-)
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
-from multicast_harness._internal.secrets import redact_rules
 
+from _mcast.scenario.cluster_config.corosync_safety import unsafe_lines
+from _mcast.secrets import redact_rules
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED
+from _mcast_site.replica.kernel_state.documents import document_suspects, read_documents, share_unknown_keys
 from support.sites.recorded_documents import NFT, NODE, SAVE, corosync, nft
 
 

@@ -1,12 +1,12 @@
 """A site contains the routes of its hosts, the networks of Ceph and the addresses of keepalived."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.ceph import parse_ceph
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.secrets import FILE_FORMATS
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.secrets import FILE_FORMATS
+from _mcast_site.ingest.configs.linux.ceph import parse_ceph
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.load import load_site
 from tests.unit.ingest.cluster_files import CLUSTER
 
 INTERFACES = "auto e0\niface e0 inet static\n address 10.1.0.1/24\n"

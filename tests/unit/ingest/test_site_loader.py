@@ -3,10 +3,11 @@
 from collections import Counter
 
 import pytest
+
+from _mcast.reporting.html.target import PAGE
+from _mcast_site.ingest import file_parser
+from _mcast_site.ingest.load import load_site
 from multicast_harness import check_change, diagnose_case, import_configurations
-from multicast_harness._internal.ingest import file_parser
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.reporting.html.target import PAGE
 
 SWITCH = "hostname sw1\nvlan 10\n" + "".join(
     f"interface GigabitEthernet1/0/{n}\n description n{n}\n"

@@ -5,9 +5,10 @@ from itertools import product
 from random import Random
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site.access_lists import deciding_entries, denied_groups, denies
-from multicast_harness._internal.site.devices import AclEntry
+
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast_site.model.access_lists import deciding_entries, denied_groups, denies
+from _mcast_site.model.devices import AclEntry
 
 UDP = {Field.PROTOCOL: (17, 17), Field.DESTINATION_PORT: (1024, 65535)}
 PERMIT = AclEntry(action="permit")

@@ -1,9 +1,10 @@
 """The network tool decides the MTU of a bridged VLAN, which matters only if the bridge's MTU follows it."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.host_settings.tool_doubts import relevant_doubts, tool_doubts
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.host_settings.tool_doubts import relevant_doubts, tool_doubts
 
 FILE = (
     "auto eno1\niface eno1 inet manual\n mtu 9000\n"

@@ -1,8 +1,9 @@
 """A hook counts as tuning only if none of its commands can remove a path."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read_all
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read_all
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,8 @@
 """Matching of device names in port descriptions."""
 
 import pytest
-from multicast_harness._internal.site.descriptions import Certainty, DeviceNames, is_upstream
+
+from _mcast_site.model.descriptions import Certainty, DeviceNames, is_upstream
 
 KNOWN = (
     "db",

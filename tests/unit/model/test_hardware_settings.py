@@ -1,7 +1,8 @@
 """A lab cannot apply the commands that configure a real card or the whole kernel."""
 
 import pytest
-from multicast_harness._internal.site.scripts.boot_files import hardware_settings
+
+from _mcast_site.model.scripts.boot_files import hardware_settings
 
 FILES = {
     "/etc/rc.local": "#!/bin/sh\nexec 2>/dev/null\n{}\n",

@@ -3,9 +3,9 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.site.etc_hosts import effective_entries
 
+from _mcast.config.etc_hosts import effective_entries
+from _mcast_site.rollouts.rehearsal.host_links import host_table
 from support.sites.rehearsed_hosts import linux_bridge, parse_host, stanza
 
 PROFILE = "[connection]\nid={0}\ntype={1}\ninterface-name={0}\n"

@@ -1,10 +1,10 @@
 """The rewriting of firewall rules for a lab."""
 
 import pytest
-from multicast_harness._internal.ingest.node_firewalls.loading import lab_rules
-from multicast_harness._internal.site.firewall import ListedRule, Table
-from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 
+from _mcast_site.ingest.node_firewalls.loading import lab_rules
+from _mcast_site.model.firewall import ListedRule, Table
+from _mcast_site.model.lab_rules import rewrite_for_lab
 from support.sites.logging_rules import IPTABLES, NFT
 
 

@@ -1,14 +1,15 @@
 """The host model follows the network tool."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.host_settings.defaults import is_default, resolve_settings
-from multicast_harness._internal.site.host_settings.reloads import kept_mtus, kept_options
-from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
-from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.host_settings.defaults import is_default, resolve_settings
+from _mcast_site.model.host_settings.reloads import kept_mtus, kept_options
+from _mcast_site.model.host_settings.tool_doubts import tool_doubts
+from _mcast_site.model.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
 
 BRIDGE = "auto br0\niface br0 inet static\n address 10.0.0.1/24\n bridge-ports eno1\n"
 JUMBO_CARD = "iface eno1 inet manual\n mtu 9000\n"

@@ -1,7 +1,8 @@
 """A patch applies whichever line endings it and its file have."""
 
 import pytest
-from multicast_harness._internal.site.patches import apply_hunks, find_hunks, format_patch, parse_patch
+
+from _mcast_site.model.patches import apply_hunks, find_hunks, format_patch, parse_patch
 
 OLD = "auto eno2.21\niface eno2.21 inet static\n    mtu 1500"
 NEW = "auto eno2.20\niface eno2.20 inet static\n    mtu 9000"

@@ -3,12 +3,13 @@
 import re
 
 import pytest
-from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.facts import PortRestriction
-from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.port_flags import PORT_FLAGS, enabled_flags
+
+from _mcast.scenario.sections.switch_ports import SwitchPort
+from _mcast_site.diagnosis.causes import KNOWN_CAUSES
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.facts import PortRestriction
+from _mcast_site.model.devices import Port
+from _mcast_site.model.port_flags import PORT_FLAGS, enabled_flags
 
 
 @pytest.mark.parametrize("flag", PORT_FLAGS, ids=lambda flag: flag.key)

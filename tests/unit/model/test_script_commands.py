@@ -1,8 +1,9 @@
 """The commands that can affect the network are found in scripts, hooks, units and udev rules."""
 
 import pytest
-from multicast_harness._internal.site.scripts.file_commands import parse_embedded_commands, parse_program
-from multicast_harness._internal.site.scripts.shell_syntax import parse_shell_script
+
+from _mcast_site.model.scripts.file_commands import parse_embedded_commands, parse_program
+from _mcast_site.model.scripts.shell_syntax import parse_shell_script
 
 INTERFACES = "/etc/network/interfaces"
 UNIT = "/etc/systemd/system/local.service"

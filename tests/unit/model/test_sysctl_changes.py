@@ -1,11 +1,8 @@
 """A changed sysctl has a risk unless a table lists the change as harmless."""
 
 import pytest
-from multicast_harness._internal.site.host_settings.sysctl_changes import (
-    can_pass_boot,
-    compare_sysctls,
-    is_tuning,
-)
+
+from _mcast_site.model.host_settings.sysctl_changes import can_pass_boot, compare_sysctls, is_tuning
 
 INTERFACES = ("vmbr0", "bond0.20")
 

@@ -1,7 +1,8 @@
 """The edit of a sysctl file is evaluated with the values that take effect on its host."""
 
 import pytest
-from multicast_harness._internal.site.host_settings.sysctl_files import only_tunes
+
+from _mcast_site.model.host_settings.sysctl_files import only_tunes
 
 EARLY, EDITED, LATE = (f"/etc/sysctl.d/{name}.conf" for name in ("10-a", "50-b", "99-z"))
 MAIN, PACKAGED = "/etc/sysctl.conf", "/usr/lib/sysctl.d/50-b.conf"

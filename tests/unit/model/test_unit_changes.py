@@ -1,7 +1,8 @@
 """A unit property that differs between two boots is untested unless a table lists it."""
 
 import pytest
-from multicast_harness._internal.site.scripts.unit_changes import (
+
+from _mcast_site.model.scripts.unit_changes import (
     configured_unit,
     has_stopped,
     is_skipped,

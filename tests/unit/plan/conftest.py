@@ -3,7 +3,8 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.plan.build import build_all
 
 
 @pytest.fixture

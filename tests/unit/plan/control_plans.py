@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import ControlPlan, plan_control
-from multicast_harness._internal.scenario.loader import LoadedVariant, load
+from _mcast.plan.build import build
+from _mcast.plan.controls import ControlPlan, plan_control
+from _mcast.scenario.loader import LoadedVariant, load
 
 BASE = """
 scenario: three-nodes

@@ -5,12 +5,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.errors import HostError, ScenarioError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner import backends, plan_file
+from _mcast.errors import HostError, ScenarioError
+from _mcast.plan.build import build_all
+from multicast_harness import run_scenario
 from support.scenarios.booted_sites import corosync_conf, write_site
 
 CLUSTER = "traffic: {ring: {corosync: [n1, n2], tool: system}}\n"

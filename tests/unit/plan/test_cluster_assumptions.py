@@ -3,12 +3,12 @@
 import json
 
 import pytest
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.site.corosync_keys import KEYS, Key, KeyUse
 
+from _mcast.config.corosync_keys import KEYS, Key, KeyUse
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.plan.build import build_all
 from tests.unit.plan.embedded_config import embedded
 
 HEAD = """\

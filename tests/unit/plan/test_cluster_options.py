@@ -1,11 +1,11 @@
 """Kronosnet and quorum settings reach the plan from scenario keys and from an embedded corosync.conf."""
 
 import pytest
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.site.cluster import LinkMode
 
+from _mcast.config.cluster import LinkMode
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 from tests.unit.plan.embedded_config import embedded
 
 HEAD = """\

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import InapplicableControlError, plan_control, with_duration
-from multicast_harness._internal.plan.types.model import ExpectProgram
 
+from _mcast.plan.build import build
+from _mcast.plan.controls import InapplicableControlError, plan_control, with_duration
+from _mcast.plan.types.model import ExpectProgram
 from support.tables import row
 from tests.unit.plan.control_plans import CLUSTER, NEW_NODE, NEW_ROUTER, control_of, load_pair
 

@@ -3,10 +3,10 @@
 import math
 
 import pytest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.control_scope import receiver_periods
-from multicast_harness._internal.plan.controls import InapplicableControlError
 
+from _mcast.plan.build import build
+from _mcast.plan.control_scope import receiver_periods
+from _mcast.plan.controls import InapplicableControlError
 from support.tables import row
 from tests.unit.plan.control_plans import CLUSTER, NEW_NODE, PING, control_of, load_pair
 

@@ -3,13 +3,14 @@
 import json
 
 import pytest
-from multicast_harness._internal.engine.common.corosync_config import node_files
-from multicast_harness._internal.engine.common.corosync_log import CorosyncLines
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
-from multicast_harness._internal.site.cluster import Transport
+
+from _mcast.config.cluster import Transport
+from _mcast.engine.common.corosync_config import node_files
+from _mcast.engine.common.corosync_log import CorosyncLines
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.scenario.cluster_config.corosync_safety import unsafe_lines
 
 CONFIG, KEY, HOSTS = "/etc/corosync/corosync.conf", "/etc/corosync/authkey", "/etc/hosts"
 

@@ -1,9 +1,9 @@
 """The name of a node's default interface, such as n1.eth0, is accepted wherever the node's name is."""
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.serialize.text import describe
 
+from _mcast.errors import ScenarioError
+from _mcast.plan.serialize.text import describe
 from support.scenarios.predicted import plan_of
 
 HEAD = """\

@@ -3,13 +3,14 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.fix_changes import plan_experiments
-from multicast_harness._internal.plan.fix_difference import compare_with_fault, deleted_hosts
-from multicast_harness._internal.plan.replaced_values import find_lost_parts
-from multicast_harness._internal.plan.traffic_changes import find_lost_participants
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.plan.build import build
+from _mcast.plan.fix_changes import plan_experiments
+from _mcast.plan.fix_difference import compare_with_fault, deleted_hosts
+from _mcast.plan.replaced_values import find_lost_parts
+from _mcast.plan.traffic_changes import find_lost_participants
+from _mcast.scenario.loader import load
+from _mcast.scenario.source import parse, to_data
 
 SCENARIO = """\
 scenario: A fault and its fix

@@ -3,11 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.plan.fix_changes import plan_experiments
-from multicast_harness._internal.plan.replaced_values import find_lost_parts
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.source import parse, to_data
 
+from _mcast.plan.fix_changes import plan_experiments
+from _mcast.plan.replaced_values import find_lost_parts
+from _mcast.scenario.loader import load
+from _mcast.scenario.source import parse, to_data
 from support.tables import row
 
 SCENARIO = """\

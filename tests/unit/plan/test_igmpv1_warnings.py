@@ -1,9 +1,10 @@
 """The warning about speeds that leave no time for the responses to IGMPv1 queries."""
 
 import pytest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.plan_warnings import find_late_responses
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.plan.build import build
+from _mcast.plan.plan_warnings import find_late_responses
+from _mcast.scenario.loader import load
 
 
 @pytest.mark.parametrize(

@@ -5,15 +5,16 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.images import preparation
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.netns.network.limits import refusals
-from multicast_harness._internal.engine.runner.container_limits import container_assumptions, planned_uses
-from multicast_harness._internal.engine.runner.images import prepare_images
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.images import preparation
+from _mcast.engine.images.prepared import PreparedImage
+from _mcast.engine.netns.network.limits import refusals
+from _mcast.engine.runner.container_limits import container_assumptions, planned_uses
+from _mcast.engine.runner.images import prepare_images
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.conditional import AssumptionCondition
 
 SCENARIO = """\
 scenario: Images

@@ -3,10 +3,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.name_matching import UnknownNameError
-from multicast_harness._internal.plan.live_steps import LiveScenario, StepError, all_link_ends
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.name_matching import UnknownNameError
+from _mcast.plan.live_steps import LiveScenario, StepError, all_link_ends
+from _mcast.plan.types.model import ActionKind
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: Two switches with a spanning tree

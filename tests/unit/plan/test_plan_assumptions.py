@@ -3,10 +3,11 @@
 import json
 
 import pytest
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.serialize.text import digest
+
+from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.serialize.text import digest
 
 SCENARIO = """\
     scenario: Two nodes on one switch

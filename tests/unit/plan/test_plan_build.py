@@ -11,21 +11,16 @@ from pathlib import Path
 import hypothesis.strategies as st
 import pytest
 from hypothesis import HealthCheck, example, given, settings
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.resolve.addresses import (
-    AddressPlan,
-    node_mac,
-    port_mac,
-    router_mac,
-    switch_mac,
-)
-from multicast_harness._internal.plan.serialize.text import as_json, describe, digest
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, ExpectDelivery, ExpectHeal, Plan
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import FloodUntil
+from _mcast.plan.build import build
+from _mcast.plan.resolve.addresses import AddressPlan, node_mac, port_mac, router_mac, switch_mac
+from _mcast.plan.serialize.text import as_json, describe, digest
+from _mcast.plan.types.model import ActionKind, Cast, ExpectDelivery, ExpectHeal, Plan
+from _mcast.scenario.loader import load
 
 ROOT = Path(__file__).parents[3]
 RESOLVED = ROOT / "tests" / "golden" / "resolved" / "in.scenario.yaml"
@@ -299,7 +294,7 @@ def test_graph_has_all_devices_and_links() -> None:
 
 @pytest.mark.slow
 def test_planning_does_not_load_networkx() -> None:
-    modules = "multicast_harness._internal.plan.build, multicast_harness._internal.plan.serialize.text"
+    modules = "_mcast.plan.build, _mcast.plan.serialize.text"
     code = f"import sys, {modules}; sys.exit('networkx' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0
 

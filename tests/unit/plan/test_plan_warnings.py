@@ -5,8 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 FILE = """\
 scenario: A file that says what it means

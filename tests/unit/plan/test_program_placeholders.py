@@ -3,9 +3,10 @@
 import json
 
 import pytest
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 SCENARIO = """\
 scenario: Programs

@@ -1,19 +1,16 @@
 """The ``programs`` section: planning, the checks before a run, stored secrets and verdicts."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Ended
-from multicast_harness._internal.analysis.observations.program_records import (
-    ProgramExited,
-    ProgramOutput,
-    ProgramStarted,
-)
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
+
+from _mcast.analysis.observations.model import Ended
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.cli import execute
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.scenario_copy import scenario_copy
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.reporting.timeline.builder import build_timeline
 
 BASE = """\
 scenario: Programs

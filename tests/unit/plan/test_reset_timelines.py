@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.types.outages import find_outages, find_pauses
-from multicast_harness._internal.plan.types.resets import PowerChange, with_resets
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import ActionKind
+from _mcast.plan.types.outages import find_outages, find_pauses
+from _mcast.plan.types.resets import PowerChange, with_resets
 
 SCENARIO = """\
 scenario: Two nodes

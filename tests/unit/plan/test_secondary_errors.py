@@ -3,8 +3,9 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 HEAD = "scenario: A mistake\nduration: 20s\n"
 STREAM = "traffic: {feed: {group: 239.1.1.1}}\nexpect: [{deliver: feed, result: all}]\n"

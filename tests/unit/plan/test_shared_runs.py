@@ -1,10 +1,10 @@
 """A control may use the records of another run only if that run contains it."""
 
 import pytest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.shared_runs import covers
-from multicast_harness._internal.scenario import loader
 
+from _mcast.plan.build import build
+from _mcast.plan.shared_runs import covers
+from _mcast.scenario import loader
 from support.scenarios.missing_querier import DELIVERS, network, write_scenario
 
 QUERIES = {"queries": "n1", "count": 0}

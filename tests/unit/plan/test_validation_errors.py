@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.source import read, to_data
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.scenario.loader import load
+from _mcast.scenario.source import read, to_data
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 NOBODY = {"deliver": "xyzzy", "result": "all"}

@@ -13,13 +13,13 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import _COMMANDS
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.wire.pcap import PcapWriter
 from scapy.layers.inet import IP
 from scapy.layers.l2 import Ether
 from scapy.utils import checksum
 
+from _mcast.cli import _COMMANDS
+from _mcast.errors import ExitCode
+from _mcast.net.wire.pcap import PcapWriter
 from support.fakes.simulated_system import missing_names
 
 ROOT = Path(__file__).parents[3]
@@ -145,8 +145,8 @@ ONLY_ON_LINUX = (
 )
 EXECUTE = """\
 import contextlib, io, json, shlex, traceback
-from multicast_harness._internal.engine.batch import processes
-from multicast_harness._internal.cli import execute
+from _mcast.engine.batch import processes
+from _mcast.cli import execute
 processes.PARALLEL_AFTER_S = -1.0
 results = {}
 for command in sys.argv[1:]:
@@ -281,10 +281,7 @@ def test_pytest_runs_predictions_and_other_tests_but_no_labs(platform, options, 
 @pytest.mark.slow
 @pytest.mark.parametrize(("platform", "arrow"), [("win32", "→"), ("linux", r"\u2192")])
 def test_output_survives_a_legacy_code_page(platform, arrow, tmp_path):
-    code = (
-        "sys.stdout.reconfigure(encoding='cp1252', errors='strict')\n"
-        "from multicast_harness._internal.cli import main; main()"
-    )
+    code = "sys.stdout.reconfigure(encoding='cp1252', errors='strict')\nfrom _mcast.cli import main; main()"
     done = python(platform, write_inputs(tmp_path), code, "draw", "net.scenario.yaml", "--format", "svg")
 
     assert done.returncode == 0, done.stderr
@@ -296,7 +293,7 @@ def test_a_folder_has_one_lock_at_a_time(platform, tmp_path):
     (tmp_path / "run").mkdir()
     code = """\
 import os, pathlib
-from multicast_harness._internal.engine.locks import try_lock
+from _mcast.engine.locks import try_lock
 folder = pathlib.Path("run")
 first = try_lock(folder)
 second = try_lock(folder.absolute())

@@ -5,8 +5,8 @@ import os
 import pickle
 from pathlib import Path, PureWindowsPath
 
-from multicast_harness._internal.engine.batch.dask_cluster import _portable_pickle
-from multicast_harness._internal.engine.runner import paths
+from _mcast.engine.batch.dask_cluster import _portable_pickle
+from _mcast.engine.runner import paths
 
 
 class WindowsPath(PureWindowsPath):

@@ -9,12 +9,13 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Query, Report
-from multicast_harness._internal.net.wire.pcap import PcapWriter
-from multicast_harness._internal.probes.listen import main
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Query, Report
+from _mcast.net.wire.pcap import PcapWriter
+from _mcast_site.probes.listen import main
 
 ROOT = Path(__file__).parents[3]
 CAPTURES = ROOT / "tests" / "unit" / "net" / "wire" / "captures"
@@ -206,6 +207,6 @@ def test_needs_the_standard_library_only(tmp_path):
 _ALONE = """\
 import sys
 sys.path.insert(0, sys.argv[1])
-from multicast_harness._internal.probes.listen import main
+from _mcast_site.probes.listen import main
 sys.exit(main(["--read", sys.argv[2]]))
 """

@@ -3,11 +3,12 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening import formatting
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.wire.membership import Query, Report
-from multicast_harness._internal.streams import ProgressLine
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening import formatting
+from _mcast.net.protocols.listening.listener import Listener
+from _mcast.net.wire.membership import Query, Report
+from _mcast.streams import ProgressLine
 
 
 def test_progress_shows_elapsed_time_and_message_counts():

@@ -7,33 +7,20 @@ import sys
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
-import multicast_harness
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.omping_config import (
-    OmpingConfig,
-    OmpingRole,
-    Peer,
-    TransportMethod,
-)
-from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerReceived,
-    OutputLine,
-    PeerStatistics,
-    RequestSent,
-)
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.local_addresses import OwnAddress, own_addresses
-from multicast_harness._internal.probes import __main__ as tools
-from multicast_harness._internal.probes import omping
-from multicast_harness._internal.probes.omping_arguments import (
-    UsageError,
-    build_config,
-    parse_arguments,
-)
-from multicast_harness._internal.probes.omping_result import OmpingResult
+
+import multicast_harness
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, OmpingRole, Peer, TransportMethod
+from _mcast.net.protocols.probes.program import AnswerReceived, OutputLine, PeerStatistics, RequestSent
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.local_addresses import OwnAddress, own_addresses
+from _mcast_site.probes import __main__ as tools
+from _mcast_site.probes import omping
+from _mcast_site.probes.omping_arguments import UsageError, build_config, parse_arguments
+from _mcast_site.probes.omping_result import OmpingResult
 
 OWN = (
     OwnAddress(address=IPv4Address("127.0.0.1"), index=1, prefix_length=8),
@@ -281,7 +268,7 @@ def test_tools_need_only_standard_library(tmp_path):
         (package / "_internal" / name).symlink_to(source / "_internal" / name)
     code = (
         "import sys; sys.path.insert(0, sys.argv.pop(1)); "
-        "from multicast_harness._internal.probes.__main__ import main; sys.exit(main())"
+        "from _mcast_site.probes.__main__ import main; sys.exit(main())"
     )
     ran = subprocess.run(
         [sys.executable, "-I", "-S", "-c", code, str(tmp_path), "omping", "--help"],

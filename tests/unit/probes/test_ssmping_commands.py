@@ -8,21 +8,22 @@ import os
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.cli import execute
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.mcfirst import McFirst
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     JoinRequest,
     OutputLine,
     PeerStatistics,
     ProbeExited,
 )
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.probes import __main__ as tools
-from multicast_harness._internal.probes import asmping, mcfirst, ssmping, ssmping_output, ssmpingd
-from multicast_harness._internal.probes.ssmping_arguments import (
+from _mcast.net.protocols.probes.ssmping import SsmpingClient
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast_site.probes import __main__ as tools
+from _mcast_site.probes import asmping, mcfirst, ssmping, ssmping_output, ssmpingd
+from _mcast_site.probes.ssmping_arguments import (
     ASMPING,
     MCFIRST,
     SSMPING,

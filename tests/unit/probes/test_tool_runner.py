@@ -9,9 +9,9 @@ import pytest
 LIMIT_S = 30.0
 PROGRAM = """
 import sys
-from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProbeExited, SocketSpec
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.probes.runner import run, write
+from _mcast.net.protocols.probes.program import OutputLine, ProbeExited, SocketSpec
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast_site.probes.runner import run, write
 
 class Stubborn:
     sockets = SocketSpec(version=4, local=None)

@@ -3,9 +3,9 @@
 from ipaddress import ip_address
 from itertools import permutations
 
-from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.replica.application import Application
+from _mcast.engine.netns.replica.vrrp_states import KeepalivedCheck
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.replica.application import Application
 
 ADDRESSES = {f"n{number}": ip_address(f"10.0.0.{number}") for number in (1, 2, 3)}
 PATHS = {

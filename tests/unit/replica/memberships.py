@@ -1,7 +1,6 @@
 """The memberships that the nodes of a replicated cluster can have."""
 
-from multicast_harness._internal.health.symptom import Symptom, View
-
+from _mcast_site.health.symptom import Symptom, View
 from tests.unit.replica.cluster_paths import ADDRESSES
 
 ALL = "n1 n2 n3"

@@ -2,11 +2,11 @@
 
 from ipaddress import ip_address, ip_interface
 
-from multicast_harness._internal.replica.application import COROSYNC_CONF, corosync_application
-from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
-from multicast_harness._internal.replica.kernel_state.stand_ins import stand_in_server
-from multicast_harness._internal.replica.network import ReplicaNetwork
-from multicast_harness._internal.replica.site_replica import SiteReplica
+from _mcast_site.replica.application import COROSYNC_CONF, corosync_application
+from _mcast_site.replica.kernel_state.model import HostState, RecordedInterface
+from _mcast_site.replica.kernel_state.stand_ins import stand_in_server
+from _mcast_site.replica.network import ReplicaNetwork
+from _mcast_site.replica.site_replica import SiteReplica
 
 
 def interface(name, *addresses, **settings):

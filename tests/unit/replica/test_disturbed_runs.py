@@ -4,13 +4,14 @@ import math
 from unittest.mock import Mock
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.replica import scenario_runs
-from multicast_harness._internal.replica.budget import Budget
+
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.errors import HostError
+from _mcast_site.replica import scenario_runs
+from _mcast_site.replica.budget import Budget
 
 DELAY = "this host had scheduling delays of up to 4 s"
 RECORDS = ("a record",)

@@ -1,9 +1,9 @@
 """The resets of static entries in a bridge's forwarding database."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
 
+from _mcast_site.ingest.bundles import open_inputs
+from _mcast_site.replica.kernel_state.hosts import Snapshots
 from support.sites.sosreports import write_sosreport
 
 OWN_MAC, OTHER_MAC = "52:54:00:00:00:03", "52:54:00:00:00:01"

@@ -3,10 +3,10 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.health.measurement import RunHealth
-from multicast_harness._internal.replica.cluster_runs import ClusterRuns
-from multicast_harness._internal.replica.cluster_scenario import Onset
 
+from _mcast_site.health.measurement import RunHealth
+from _mcast_site.replica.cluster_runs import ClusterRuns
+from _mcast_site.replica.cluster_scenario import Onset
 from tests.unit.replica.cluster_paths import ADDRESSES, APPLICATION, PATHS
 from tests.unit.replica.memberships import ALL, ALONE, SPLIT, WHOLE, observe
 

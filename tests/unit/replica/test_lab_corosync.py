@@ -3,11 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.engine.netns.sandbox import corosync_banner
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.replica.lab_corosync import LabCorosync
-from multicast_harness._internal.verdict.exemptions import Claim, Context, can_hide_failure
 
+from _mcast.engine.netns.sandbox import corosync_banner
+from _mcast.verdict.exemptions import Claim, Context, can_hide_failure
+from _mcast_site.ingest.load import load_site
+from _mcast_site.replica.lab_corosync import LabCorosync
 from support.sites.collected_sites import corosync_conf, write_site
 
 

@@ -4,17 +4,17 @@ from ipaddress import ip_address
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.case.replica.fix_steps import fix_steps, fix_text
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.ingest.bundles import Inputs, Member, Snapshot
-from multicast_harness._internal.ingest.bundles.catalogue import file_kind
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.kernel_state.daemon_files import COROSYNC
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.replica.kernel_state.model import SettingOwner
-from multicast_harness._internal.replica.lasting.completion import with_file_changes
-from multicast_harness._internal.site.linux_commands import check_command
 
+from _mcast.config.linux_commands import check_command
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.case.replica.fix_steps import fix_steps, fix_text
+from _mcast_site.ingest.bundles import Inputs, Member, Snapshot
+from _mcast_site.ingest.bundles.catalogue import file_kind
+from _mcast_site.ingest.load import Site
+from _mcast_site.replica.kernel_state.daemon_files import COROSYNC
+from _mcast_site.replica.kernel_state.hosts import Snapshots
+from _mcast_site.replica.kernel_state.model import SettingOwner
+from _mcast_site.replica.lasting.completion import with_file_changes
 from support.sites.recorded_documents import NFT, SAVE, corosync, nft
 from support.sites.recorded_interfaces import RULES, bonded, bridged, link, plain
 

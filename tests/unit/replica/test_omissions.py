@@ -4,12 +4,13 @@ from dataclasses import replace
 from ipaddress import ip_interface
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.application import COROSYNC_CONF, corosync_application
-from multicast_harness._internal.replica.kernel_state.documents import read_documents
-from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
-from multicast_harness._internal.replica.omissions import relevant_omissions
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.replica.application import COROSYNC_CONF, corosync_application
+from _mcast_site.replica.kernel_state.documents import read_documents
+from _mcast_site.replica.kernel_state.model import HostState, RecordedInterface
+from _mcast_site.replica.omissions import relevant_omissions
 
 NODES = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2))
 HOST = HostState(

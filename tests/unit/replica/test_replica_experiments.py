@@ -4,10 +4,12 @@ from dataclasses import replace
 from ipaddress import ip_interface, ip_network
 
 import pytest
-from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.replica.daemons import Keepalived
-from multicast_harness._internal.replica.experiments import CauseSearch, Findings
-from multicast_harness._internal.replica.kernel_state.model import (
+
+from _mcast.config.linux_commands import command
+from _mcast.engine.netns.replica.trial import Observation
+from _mcast_site.replica.daemons import Keepalived
+from _mcast_site.replica.experiments import CauseSearch, Findings
+from _mcast_site.replica.kernel_state.model import (
     DeviceChange,
     HostState,
     RecordedInterface,
@@ -15,12 +17,10 @@ from multicast_harness._internal.replica.kernel_state.model import (
     StateClass,
     Suspect,
 )
-from multicast_harness._internal.replica.network import ReplicaNetwork
-from multicast_harness._internal.replica.side_effects import other_paths, unchecked_traffic
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.replica.trials import Trials
-from multicast_harness._internal.site.linux_commands import command
-
+from _mcast_site.replica.network import ReplicaNetwork
+from _mcast_site.replica.side_effects import other_paths, unchecked_traffic
+from _mcast_site.replica.site_replica import SiteReplica
+from _mcast_site.replica.trials import Trials
 from tests.unit.replica.cluster_paths import ADDRESSES, APPLICATION, PATHS
 
 

@@ -5,22 +5,16 @@ from itertools import permutations
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.case.replica.description import describe_untested
-from multicast_harness._internal.case.shrinking.hosts import _with_lab_defaults
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.replica.cluster_scenario import (
-    FAULT,
-    FIX,
-    ClusterScenario,
-    Onset,
-    injection_duration_s,
-)
-from multicast_harness._internal.replica.hypotheses import HypothesisKind, list_hypotheses
-from multicast_harness._internal.replica.injection import Injections
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.replica.trial_lab import StalledError
 
+from _mcast_site.case.replica.description import describe_untested
+from _mcast_site.case.shrinking.hosts import _with_lab_defaults
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
+from _mcast_site.health.symptom import Symptom
+from _mcast_site.replica.cluster_scenario import FAULT, FIX, ClusterScenario, Onset, injection_duration_s
+from _mcast_site.replica.hypotheses import HypothesisKind, list_hypotheses
+from _mcast_site.replica.injection import Injections
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.replica.trial_lab import StalledError
 from tests.unit.replica.memberships import ALONE, SPLIT, WHOLE
 from tests.unit.replica.recorded_sites import corosync_conf, host, replica_of
 

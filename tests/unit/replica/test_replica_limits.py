@@ -5,14 +5,15 @@ from pathlib import Path as FilePath
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.replica.application import Application
-from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
-from multicast_harness._internal.replica.matching import can_explain, has_unexplained_quorum
-from multicast_harness._internal.replica.testable_rules import find_untestable_rule, worst_case
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.site.firewall import parse_rule_lines
+
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.scenario.cluster_config.read import read
+from _mcast_site.health.symptom import Symptom, View
+from _mcast_site.model.firewall import parse_rule_lines
+from _mcast_site.replica.application import Application
+from _mcast_site.replica.kernel_state.model import HostState, RecordedInterface
+from _mcast_site.replica.matching import can_explain, has_unexplained_quorum
+from _mcast_site.replica.testable_rules import find_untestable_rule, worst_case
 
 ADDRESSES = {f"n{number}": ip_address(f"10.0.0.{number}") for number in (1, 2, 3)}
 

@@ -3,14 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
-from multicast_harness._internal.diagnosis.assessment import assess
-from multicast_harness._internal.diagnosis.cause_types import Cause, KnownCause
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
-from multicast_harness._internal.health.measurement import RunHealth
-from multicast_harness._internal.replica.matching import can_explain, compare_run, working_paths
 
+from _mcast.analysis.verdicts.redundancy import DownLink
+from _mcast_site.diagnosis.assessment import assess
+from _mcast_site.diagnosis.cause_types import Cause, KnownCause
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
+from _mcast_site.health.measurement import RunHealth
+from _mcast_site.replica.matching import can_explain, compare_run, working_paths
 from tests.unit.replica.cluster_paths import ADDRESSES, APPLICATION, PATHS
 from tests.unit.replica.memberships import ALL, ALONE, SPLIT, WHOLE, observe
 

@@ -3,10 +3,10 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.replica.application import corosync_application
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.replica.spare_adapters import with_spare_adapters
 
+from _mcast_site.replica.application import corosync_application
+from _mcast_site.replica.kernel_state.model import HostState
+from _mcast_site.replica.spare_adapters import with_spare_adapters
 from tests.unit.replica.recorded_sites import corosync_conf, host, interface, replica_of, two_links
 
 

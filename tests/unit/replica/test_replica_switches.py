@@ -4,16 +4,16 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.replica.application import corosync_application
-from multicast_harness._internal.replica.cluster_scenario import FIX, ClusterScenario, Onset
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.replica.network import ReplicaNetwork
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.replica.switch_suspects import switch_suspects
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.load import load_site
+from _mcast_site.replica.application import corosync_application
+from _mcast_site.replica.cluster_scenario import FIX, ClusterScenario, Onset
+from _mcast_site.replica.kernel_state.model import HostState
+from _mcast_site.replica.network import ReplicaNetwork
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.replica.site_replica import SiteReplica
+from _mcast_site.replica.switch_suspects import switch_suspects
 from tests.unit.replica.recorded_sites import corosync_conf, host, interface, two_links
 
 NODES = (1, 2, 3)

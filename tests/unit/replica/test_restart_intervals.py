@@ -3,11 +3,11 @@
 from itertools import pairwise
 
 import pytest
-from multicast_harness._internal.replica.cluster_scenario import FIX, ClusterScenario, Onset
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.site.linux_commands import parse_command
 
+from _mcast.config.linux_commands import parse_command
+from _mcast_site.replica.cluster_scenario import FIX, ClusterScenario, Onset
+from _mcast_site.replica.kernel_state.model import DeviceChange
+from _mcast_site.replica.plans import plan_of
 from tests.unit.replica.recorded_sites import corosync_conf, host, replica_of
 
 

@@ -1,9 +1,9 @@
 """``check-change`` offers a replica only for the changes that a replica can restore."""
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from multicast_harness import check_change
 from support.sites.pasted_sessions import sosreports
 
 

@@ -2,7 +2,8 @@
 
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.replica.search import needed_items, smallest_set
+
+from _mcast_site.replica.search import needed_items, smallest_set
 
 ITEMS = list(range(64))
 

@@ -1,11 +1,11 @@
 """Stand-ins replace the nodes of a cluster that have no archive."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.replica.application import COROSYNC_CONF, corosync_application
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.replica.network import ReplicaNetwork
 
+from _mcast_site.ingest.bundles import open_inputs
+from _mcast_site.replica.application import COROSYNC_CONF, corosync_application
+from _mcast_site.replica.kernel_state.hosts import Snapshots
+from _mcast_site.replica.network import ReplicaNetwork
 from support.sites.sosreports import RULES, write_sosreport
 
 

@@ -5,7 +5,8 @@ import shlex
 import subprocess
 
 import pytest
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.keys import _has_fingerprint
+
+from _mcast_site.rollouts.procedures.instructions.cluster.keys import _has_fingerprint
 
 
 @pytest.mark.parametrize(("content", "status"), [(b"collected", 0), (b"replaced", 1)])

@@ -6,8 +6,9 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.faults import read_catalogue, render_catalogue
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.scenario.faults import read_catalogue, render_catalogue
+from _mcast.scenario.loader import load
 
 ROOT = Path(__file__).parents[3]
 

@@ -1,10 +1,10 @@
 """A variant with "fixes" is merged onto the fault that it names."""
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build, build_all
+from _mcast.scenario.loader import load
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, write_scenario
 
 PULLED = {

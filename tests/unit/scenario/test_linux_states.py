@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.engine.runner.scenario_copy import scenario_copy
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.scenario.loader import load
 
 FILE = Path("states.scenario.yaml")
 SCENARIO = """\

@@ -3,10 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.scenario_redaction import redact_scenario
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.source import to_data
+
+from _mcast.engine.runner.scenario_redaction import redact_scenario
+from _mcast.errors import ScenarioError
+from _mcast.scenario.loader import load
+from _mcast.scenario.source import to_data
 
 BASE = """
 scenario: Lists to edit

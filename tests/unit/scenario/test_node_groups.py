@@ -1,9 +1,9 @@
 """An entry with the name of one node changes only that node of its group."""
 
 import pytest
-from multicast_harness import ScenarioError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.plan.build import build_all
+from multicast_harness import ScenarioError
 from support.scenarios.missing_querier import DELIVERS, STREAM, write_scenario
 
 SWITCHES = {"sw": {"count": 2, "profile": "unmanaged"}}

@@ -3,9 +3,10 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.loader import files
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.ownership import KEYS, describe_skipped_files, is_scenario_file
+
+from _mcast.scenario.loader import files
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.ownership import KEYS, describe_skipped_files, is_scenario_file
 
 ROOT = Path(__file__).parents[3]
 OURS = """\

@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.loader import LoadedFile, files, load
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.scenario.sections.traffic import Stream
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario.loader import LoadedFile, files, load
+from _mcast.scenario.model import VariantRole
+from _mcast.scenario.sections.traffic import Stream
 
 HEAD = "scenario: A title\nsource: RFC 4541\n"
 

@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.scenario.schema import schema_for_scenarios, schema_for_topologies, texts
+
+from _mcast.scenario.schema import schema_for_scenarios, schema_for_topologies, texts
 
 ROOT = Path(__file__).parents[3]
 SHIPPED = sorted(

@@ -5,7 +5,8 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv4Network
 
 import pytest
-from multicast_harness._internal.scenario import values
+
+from _mcast.scenario import values
 
 
 @pytest.mark.parametrize(

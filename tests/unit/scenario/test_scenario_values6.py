@@ -5,7 +5,8 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address, IPv6Network
 
 import pytest
-from multicast_harness._internal.scenario import values, values6
+
+from _mcast.scenario import values, values6
 
 
 def test_group_address_family_is_detected() -> None:

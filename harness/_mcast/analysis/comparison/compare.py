@@ -11,9 +11,9 @@ import math
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.plan.types.model import ExpectTables, Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.plan.types.model import ExpectTables, Plan
+from _mcast.scenario.profiles import DataPlane
 from ..observations.history import History
 from ..observations.model import ClusterLost, Membership, Record
 from ..verdicts import phrases

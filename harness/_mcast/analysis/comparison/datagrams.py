@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.types.model import Plan, PlanStream
+from _mcast.plan.types.model import Plan, PlanStream
 from ..observations.history import Flow, History
 from ..observations.schedule import due
 from ..observations.spans import Spans, intersect, size, subtract

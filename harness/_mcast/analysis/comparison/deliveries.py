@@ -6,10 +6,10 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.plan.neighbours import PROBES_S, QUEUED_S
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition
-from multicast_harness._internal.plan.types.devices import targets_bond_member
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from _mcast.plan.neighbours import PROBES_S, QUEUED_S
+from _mcast.plan.types.conditional import AssumptionCondition
+from _mcast.plan.types.devices import targets_bond_member
+from _mcast.plan.types.model import Cast, Plan, PlanStream
 from ..observations.history import History
 from ..observations.schedule import near
 from ..observations.spans import intersect, size

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.plan.types.model import End
+from _mcast.plan.types.model import End
 from ..explanation.network_state import NetworkState
 from ..explanation.path import path_between
 from ..observations.history import History

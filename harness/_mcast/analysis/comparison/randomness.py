@@ -11,9 +11,9 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, kinds_of
-from multicast_harness._internal.plan.types.model import Cast, End, ImpairedEnd, Plan, PlanStream
+from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.types.impairment import FrameKind, Impairment, kinds_of
+from _mcast.plan.types.model import Cast, End, ImpairedEnd, Plan, PlanStream
 
 _SIGMAS = 5.0
 """The number of standard deviations by which the loss counts of two runs may differ.

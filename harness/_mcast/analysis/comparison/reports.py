@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.tools import PlanTool
 from ..observations.history import History
 from ..observations.probe_log import PeerAnswers
 from ..observations.spans import Spans

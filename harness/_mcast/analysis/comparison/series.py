@@ -11,7 +11,7 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.net.protocols.causes import NO_CAUSE, TableChangeCause
+from _mcast.net.protocols.causes import NO_CAUSE, TableChangeCause
 from ..observations.model import Mode, Record, TableUpdate
 
 

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, solicited_node
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.net.protocols.dialect import Dialect, solicited_node
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles import DataPlane
 from ..observations.causes import in_brackets
 from ..verdicts import phrases
 from .limits import Limits

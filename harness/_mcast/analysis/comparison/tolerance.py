@@ -11,15 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.plan.settings.hosts import (
-    UNSOLICITED_V3_S,
-    longest_response_s,
-    queriers_at_start,
-)
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.wire.membership import Query
+from _mcast.plan.settings.hosts import UNSOLICITED_V3_S, longest_response_s, queriers_at_start
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles import DataPlane
 from ..observations.history import History
 from ..verdicts.host_load import lateness_s
 from .model import Tolerance

@@ -5,23 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.protocols.link_aggregation import datagram_headers
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.types.bonds import BondOptions
-from multicast_harness._internal.plan.types.disconnections import Disconnection
-from multicast_harness._internal.plan.types.model import (
-    ActionKind,
-    Cast,
-    End,
-    Plan,
-    PlanHost,
-    PlanLink,
-    PlanStream,
-)
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.link_aggregation import datagram_headers
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.resolve.device_names import chassis_of, owner_of
+from _mcast.plan.types.bonds import BondOptions
+from _mcast.plan.types.disconnections import Disconnection
+from _mcast.plan.types.model import ActionKind, Cast, End, Plan, PlanHost, PlanLink, PlanStream
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
 
 if TYPE_CHECKING:

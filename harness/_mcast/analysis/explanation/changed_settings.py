@@ -11,14 +11,14 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
 from string import digits
 
-from multicast_harness._internal.plan.resolve.device_names import owner_of
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.topology.links import link_cable
-from multicast_harness._internal.plan.types.disconnections import Disconnection, DisconnectionKind
-from multicast_harness._internal.plan.types.filters import FilterKind, SwitchFilter
-from multicast_harness._internal.plan.types.live_ports import LivePort, by_interface
-from multicast_harness._internal.plan.types.model import End, Plan
-from multicast_harness._internal.plan.types.network_states import ChangedSetting
+from _mcast.plan.resolve.device_names import owner_of
+from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.topology.links import link_cable
+from _mcast.plan.types.disconnections import Disconnection, DisconnectionKind
+from _mcast.plan.types.filters import FilterKind, SwitchFilter
+from _mcast.plan.types.live_ports import LivePort, by_interface
+from _mcast.plan.types.model import End, Plan
+from _mcast.plan.types.network_states import ChangedSetting
 from ..observations.phrases import format_time
 
 _Change = tuple[int, ChangedSetting]

@@ -9,20 +9,13 @@ from __future__ import annotations
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
-from multicast_harness._internal.net.protocols.dialect import solicited_node
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMPV6,
-    TCP,
-    UDP,
-    VRRP,
-    ConntrackState,
-    Direction,
-)
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.mld import ALL_NODES
-from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost, PlanStream
+from _mcast.net.protocols.dialect import solicited_node
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.firewall.packet import ICMPV6, TCP, UDP, VRRP, ConntrackState, Direction
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.mld import ALL_NODES
+from _mcast.plan.types.connections import PlanConnections
+from _mcast.plan.types.model import ActionKind, Cast, PlanHost, PlanStream
 from ..observations.history import History
 from ..observations.host_checks import NeighbourFault
 from ..observations.phrases import format_time

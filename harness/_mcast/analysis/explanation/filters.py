@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.filtering import (
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.filtering import (
     dropping_rule,
     partition_filters,
     query_packet,
     report_packet,
     report_source,
 )
-from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
-from multicast_harness._internal.plan.types.model import End
+from _mcast.plan.types.filters import FilterKind, FilterRule, SwitchFilter
+from _mcast.plan.types.model import End
 from ..observations.phrases import format_time
 from .model import Hop, HopKind
 from .network_state import DirectedLink

@@ -9,19 +9,14 @@ import re
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ConntrackState,
-    Direction,
-    Packet,
-    is_established,
-)
-from multicast_harness._internal.plan.types.filtering import query_packet, report_packet, report_source
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
-from multicast_harness._internal.plan.types.streams import with_reply_ports
-from multicast_harness._internal.text import abbreviate
+from _mcast.name_matching import format_names
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, Packet, is_established
+from _mcast.plan.types.filtering import query_packet, report_packet, report_source
+from _mcast.plan.types.model import ActionKind, Cast, PlanHost
+from _mcast.plan.types.streams import with_reply_ports
+from _mcast.text import abbreviate
 from .reasons import Evidence, possible_cause
 from .subject import TracedDatagram
 
@@ -39,7 +34,7 @@ def drops_datagram(
     """
     stream = case.stream
     if not stream.is_udp:
-        from multicast_harness._internal.net.protocols.firewall.host import problems  # noqa: PLC0415  most streams use UDP
+        from _mcast.net.protocols.firewall.host import problems  # noqa: PLC0415  most streams use UDP
 
         if problems(case.network.hosts[name].firewall, (stream.protocol,)):
             return None
@@ -82,7 +77,7 @@ def drops_routed_datagram(case: TracedDatagram, ingress: PlanHost, egress: PlanH
     has_planned_rules = router in case.network.plan.linux_hosts and not describe_programs(case, router)
     if not has_planned_rules and not case.is_observed:
         return ""
-    from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError  # noqa: PLC0415  most routers have no rules
+    from _mcast.net.protocols.firewall.rules import UnsupportedRuleError  # noqa: PLC0415  most routers have no rules
     from .lab_hosts.loaded_rules import loaded_firewall  # noqa: PLC0415
 
     if (firewall := loaded_firewall(case, router)) is None:
@@ -149,11 +144,8 @@ def _planned_rule(case: TracedDatagram, host: PlanHost, direction: Direction, pa
     """Like ``drops_datagram``, but evaluate only the ``firewall`` that the scenario specifies."""
     if not host.firewall:
         return ""
-    from multicast_harness._internal.net.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have no firewall
-    from multicast_harness._internal.net.protocols.firewall.rules import (  # noqa: PLC0415
-        TooManyRulesError,
-        UnsupportedRuleError,
-    )
+    from _mcast.net.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have no firewall
+    from _mcast.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError  # noqa: PLC0415
 
     try:
         firewall = HostFirewall.of(host.firewall, case.network.plan.addresses_of(host))

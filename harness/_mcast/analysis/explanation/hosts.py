@@ -9,13 +9,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.protocols.fragments import SYSCTL_PREFIX
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.plan.types.model import ActionKind, Cast
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.net.protocols.fragments import SYSCTL_PREFIX
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.protocols.snooping_config import HeaderCheck
+from _mcast.plan.types.model import ActionKind, Cast
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time, names
 from . import rules
 from .firewalls import (

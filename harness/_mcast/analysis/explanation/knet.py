@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.protocols.knet.config import IP_AND_UDP, smallest_data_mtu
-from multicast_harness._internal.net.wire.knet import DATA_HEADER, LARGEST_HEADER, Crypto
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.knet import describe_mismatch, link_timers
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.site.cluster import KnetLink, LinkMode
+from _mcast.config.cluster import KnetLink, LinkMode
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.net.protocols.knet.config import IP_AND_UDP, smallest_data_mtu
+from _mcast.net.wire.knet import DATA_HEADER, LARGEST_HEADER, Crypto
+from _mcast.plan.types.model import ActionKind
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.knet import describe_mismatch, link_timers
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
 from .firewalls import drops_exchange, trace_linux_state
 from .hosts import explain_reverse_path_drop

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from multicast_harness._internal.plan.types.live_ports import LiveMember, LivePort, PortStatus
-from multicast_harness._internal.plan.types.model import End
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.plan.types.live_ports import LiveMember, LivePort, PortStatus
+from _mcast.plan.types.model import End
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
 from .network_state import DirectedLink, NetworkState
 

@@ -10,13 +10,13 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.net.protocols.causes import UNEXPLAINED, CauseKind
-from multicast_harness._internal.net.protocols.dialect import source_specific
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.resolve.device_names import bond_name
-from multicast_harness._internal.plan.types.model import ActionKind, End
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.text import count
+from _mcast.net.protocols.causes import UNEXPLAINED, CauseKind
+from _mcast.net.protocols.dialect import source_specific
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.resolve.device_names import bond_name
+from _mcast.plan.types.model import ActionKind, End
+from _mcast.scenario.source.duration import text as seconds
+from _mcast.text import count
 from ..observations.causes import in_brackets
 from ..observations.model import Igmp, TableUpdate
 from ..observations.phrases import format_time

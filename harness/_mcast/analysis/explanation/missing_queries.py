@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import Cast
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.model import Cast
 from .network_state import NetworkState
 from .queriers import trace_lost_queries, trace_never_queried, trace_no_query_since
 from .shared_querier import explain_untagged_queries

@@ -12,27 +12,19 @@ from collections.abc import Container, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
-from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock, Storm
-from multicast_harness._internal.plan.types.disconnections import Disconnection
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, kinds_of
-from multicast_harness._internal.plan.types.live_ports import LivePort, PortStatus, by_interface
-from multicast_harness._internal.plan.types.model import (
-    ActionKind,
-    End,
-    PeerKind,
-    Plan,
-    PlanHost,
-    PlanLink,
-    PlanSwitch,
-)
-from multicast_harness._internal.plan.types.partitions import Partition
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.resolve.device_names import chassis_of, owner_of
+from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast.plan.topology.next_hops import NextHops, Routes
+from _mcast.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock, Storm
+from _mcast.plan.types.disconnections import Disconnection
+from _mcast.plan.types.impairment import FrameKind, Impairment, kinds_of
+from _mcast.plan.types.live_ports import LivePort, PortStatus, by_interface
+from _mcast.plan.types.model import ActionKind, End, PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
+from _mcast.plan.types.partitions import Partition
 from ..observations.history import History
 from ..observations.model import TableUpdate
 from ..observations.phrases import format_time

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.types.fencing import FencingKind
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.phrases import format_time
 from .quorum import explain_quorum

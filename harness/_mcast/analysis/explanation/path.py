@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.plan.types.model import End, Plan
+from _mcast.plan.types.model import End, Plan
 from .network_state import DirectedLink, NetworkState, links_by_switch
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.topology.separation import find_separating_faults
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import ActionKind, End, PlanStream
+from _mcast.plan.resolve.device_names import chassis_of
+from _mcast.plan.topology.separation import find_separating_faults
+from _mcast.plan.types.disconnections import DisconnectionKind
+from _mcast.plan.types.model import ActionKind, End, PlanStream
 from ..observations.history import History
 from ..observations.phrases import format_time
 from ..observations.schedule import first_due

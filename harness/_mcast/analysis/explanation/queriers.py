@@ -10,11 +10,11 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.net.protocols.dialect import source_specific
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
-from multicast_harness._internal.plan.types.model import ActionKind, Forgery
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.dialect import source_specific
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
+from _mcast.plan.types.model import ActionKind, Forgery
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.model import Igmp, TableUpdate
 from ..observations.phrases import format_time
 from . import rules

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.types.impairment import Impairment, format_bandwidth, physical_link
-from multicast_harness._internal.plan.types.model import Cast, PlanStream
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.name_matching import format_names
+from _mcast.plan.types.impairment import Impairment, format_bandwidth, physical_link
+from _mcast.plan.types.model import Cast, PlanStream
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
 from .network_state import DirectedLink, NetworkState, format_end
 

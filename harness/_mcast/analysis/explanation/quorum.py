@@ -5,14 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
-from multicast_harness._internal.plan.types.model import Cast
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.quorum_rules import (
-    device_interface,
-    find_block,
-    quorum_config,
-)
+from _mcast.net.protocols.quorum.config import QuorumConfig
+from _mcast.plan.types.model import Cast
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.quorum_rules import device_interface, find_block, quorum_config
 from ..observations.history import History
 from ..observations.model import ClusterQuorum
 from ..observations.phrases import describe_address_problem, format_time

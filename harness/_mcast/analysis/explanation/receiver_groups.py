@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.plan.types.model import Cast, PlanStream
-from multicast_harness._internal.plan.types.routing import proxy_upstreams, stays_on_link
-from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
-from multicast_harness._internal.text import count
+from _mcast.plan.types.model import Cast, PlanStream
+from _mcast.plan.types.routing import proxy_upstreams, stays_on_link
+from _mcast.plan.workloads.probe_replies import unicast_stream_number
+from _mcast.text import count
 from ..observations.membership import INTERFACE_CHANGED
 from ..observations.phrases import format_time, names
 from .subject import TracedDatagram

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, RelayTo
-from multicast_harness._internal.plan.types.model import End
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import FloodUntil, RelayTo
+from _mcast.plan.types.model import End
 from . import rules
 from .filters import explain_filtered_reports
 from .hosts import trace_failed_header_check

@@ -10,13 +10,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import permutations
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
-from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.routing import (
-    following_interfaces,
-    proxy_upstreams,
-    stays_on_link,
-)
+from _mcast.net.protocols.dialect import Dialect, source_specific
+from _mcast.plan.types.model import Cast, PlanHost, PlanStream
+from _mcast.plan.types.routing import following_interfaces, proxy_upstreams, stays_on_link
 from .firewalls import describe_programs, drops_routed_datagram
 from .members import trace_missing_reports
 from .model import Hop, HopKind

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.net.protocols.causes import UNEXPLAINED, CauseKind
-from multicast_harness._internal.plan.types.model import ActionKind, End
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.causes import UNEXPLAINED, CauseKind
+from _mcast.plan.types.model import ActionKind, End
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.causes import in_brackets
 from ..observations.model import Igmp, TableUpdate
 from ..observations.phrases import format_time

@@ -7,11 +7,11 @@ scenario.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.settings.mld import shares_settings
-from multicast_harness._internal.plan.types.model import PlanSwitch
-from multicast_harness._internal.scenario.profiles import is_file, load
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.settings.mld import shares_settings
+from _mcast.plan.types.model import PlanSwitch
+from _mcast.scenario.profiles import is_file, load
 
 AGEING = {"igmp": "RFC 2236 section 8.4", "mld": "RFC 2710 section 7.4"}
 """The RFC sections that define the Group Membership Interval (IGMP) and the Multicast Listener Interval

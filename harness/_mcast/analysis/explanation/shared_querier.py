@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.source.duration import text as seconds
 from ..observations.model import Igmp
 from ..observations.phrases import format_time
 from .path import path_between

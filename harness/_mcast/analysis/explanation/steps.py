@@ -5,15 +5,10 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
-from multicast_harness._internal.plan.types.bonds import describe_failover
-from multicast_harness._internal.plan.types.model import (
-    Action,
-    ActionKind,
-    End,
-    Plan,
-)
-from multicast_harness._internal.plan.types.outages import find_interface_faults
+from _mcast.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
+from _mcast.plan.types.bonds import describe_failover
+from _mcast.plan.types.model import Action, ActionKind, End, Plan
+from _mcast.plan.types.outages import find_interface_faults
 from ..observations.history import History
 from ..observations.phrases import format_time
 

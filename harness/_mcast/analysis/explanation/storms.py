@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.plan.types.model import Cast, End, PlanStream
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.plan.types.model import Cast, End, PlanStream
 from . import rules
 from .path import path_between
 from .reasons import Evidence, root_cause

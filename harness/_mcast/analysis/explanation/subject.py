@@ -10,17 +10,17 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Packet
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.igmp import ALL_HOSTS, ALL_V3_ROUTERS
-from multicast_harness._internal.net.wire.mld import ALL_NODES, ALL_V2_ROUTERS
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.impairment import without_redundant_limits
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, End, PlanStream
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from _mcast.net.protocols.firewall.packet import ConntrackState, Packet
+from _mcast.net.protocols.fragments import packet_sizes
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.igmp import ALL_HOSTS, ALL_V3_ROUTERS
+from _mcast.net.wire.mld import ALL_NODES, ALL_V2_ROUTERS
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.impairment import without_redundant_limits
+from _mcast.plan.types.model import ActionKind, Cast, End, PlanStream
+from _mcast.scenario.profiles import DataPlane
 from ..observations.model import Igmp, TableUpdate
 from ..observations.multicast import FiltersSeen
 from ..observations.phrases import format_time

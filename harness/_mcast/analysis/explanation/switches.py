@@ -13,21 +13,16 @@ from dataclasses import replace
 from ipaddress import ip_address
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.causes import NO_CAUSE, CauseKind
-from multicast_harness._internal.net.protocols.dialect import never_pruned
-from multicast_harness._internal.net.protocols.effects import (
-    ForwardingMode,
-    SnoopingTable,
-    TableChange,
-    Unregistered,
-)
-from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, Lookup, SnoopingConfig
-from multicast_harness._internal.net.wire.ethernet import multicast_mac
-from multicast_harness._internal.plan.types.model import PlanSwitch
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.text import count
+from _mcast.net.protocols.causes import NO_CAUSE, CauseKind
+from _mcast.net.protocols.dialect import never_pruned
+from _mcast.net.protocols.effects import ForwardingMode, SnoopingTable, TableChange, Unregistered
+from _mcast.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
+from _mcast.net.protocols.snooping_config import FloodUntil, Lookup, SnoopingConfig
+from _mcast.net.wire.ethernet import multicast_mac
+from _mcast.plan.types.model import PlanSwitch
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.source.duration import text as seconds
+from _mcast.text import count
 from ..observations.causes import in_brackets
 from ..observations.model import TableUpdate
 from ..observations.phrases import format_time, names

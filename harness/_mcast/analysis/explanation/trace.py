@@ -12,12 +12,12 @@ from dataclasses import replace
 from itertools import product
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, is_cable
-from multicast_harness._internal.plan.topology.bonds import HOST_PORT
-from multicast_harness._internal.plan.types.live_ports import PortStatus
-from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
+from _mcast.name_matching import format_names
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.device_names import chassis_of, is_cable
+from _mcast.plan.topology.bonds import HOST_PORT
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast.plan.types.model import Cast, End, Plan, PlanStream
 from ..observations.history import History
 from ..observations.model import ClusterLink
 from ..observations.phrases import format_time
@@ -54,7 +54,7 @@ from .tools.start_up import skip_start_up
 from .vxlans import vxlan_hop, vxlan_of
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from _mcast.plan.workloads.corosync import PlanCorosync
     from .knet import KnetTracer
 
 NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
@@ -252,7 +252,7 @@ def explain_down_link(
 
 
 def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
-    from multicast_harness._internal.site.cluster import Transport  # noqa: PLC0415  most plans have no cluster
+    from _mcast.config.cluster import Transport  # noqa: PLC0415  most plans have no cluster
 
     return cluster.on(node).transport is Transport.KNET
 

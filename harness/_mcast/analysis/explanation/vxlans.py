@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.types.model import Cast, PlanVxlan
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.plan.types.model import Cast, PlanVxlan
 from .firewalls import drops_datagram
 from .hosts import explain_reverse_path_drop
 from .model import Hop, HopKind

@@ -9,12 +9,7 @@ from __future__ import annotations
 import re
 from functools import cache, lru_cache
 
-from multicast_harness._internal.net.protocols.causes import (
-    NO_CAUSE,
-    UNEXPLAINED,
-    CauseKind,
-    TableChangeCause,
-)
+from _mcast.net.protocols.causes import NO_CAUSE, UNEXPLAINED, CauseKind, TableChangeCause
 from .stored_causes import STORED_SENTENCES, VIA_VLAN, fill_template
 
 _DISPLAY_SENTENCES = {

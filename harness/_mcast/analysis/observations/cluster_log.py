@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.outages import (
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.outages import (
     find_cluster_outages,
     find_cluster_stops,
     find_outages,
@@ -36,8 +36,8 @@ from .model import (
 )
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-    from multicast_harness._internal.plan.workloads.corosync_fields import NodeConfiguration
+    from _mcast.plan.workloads.corosync import PlanCorosync
+    from _mcast.plan.workloads.corosync_fields import NodeConfiguration
 
 
 class ClusterLog:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.types.implementations import Made
+from _mcast.plan.types.implementations import Made
 from .history import History
 
 
@@ -15,8 +15,8 @@ def count_startup_messages(history: History, tool: int, sender: str, receiver: s
     cluster = next((found for found in history.plan.tools if found.number == tool), None)
     if cluster is None or cluster.program != "corosync":
         return 0
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415
-    from multicast_harness._internal.plan.workloads.knet import startup_s  # noqa: PLC0415  most plans have no cluster
+    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415
+    from _mcast.plan.workloads.knet import startup_s  # noqa: PLC0415  most plans have no cluster
 
     if not isinstance(cluster, PlanCorosync) or sender not in cluster.hosts:
         return 0

@@ -12,10 +12,10 @@ from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from multicast_harness._internal.plan.neighbours import resolved_in_earlier_release
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
-from multicast_harness._internal.plan.workloads.send_times import SendTimes
+from _mcast.plan.neighbours import resolved_in_earlier_release
+from _mcast.plan.types.model import Cast, Plan, PlanStream
+from _mcast.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from _mcast.plan.workloads.send_times import SendTimes
 from .boots import BootError, BootRecord
 from .cluster_log import ClusterLog, continue_numbers
 from .connection_log import ConnectionLog
@@ -217,7 +217,7 @@ class History:
         """Add the resets and the following boots to the plan's timeline."""
         self.resets = tuple(record for record in records if isinstance(record, NodeReset))
         if records:
-            from multicast_harness._internal.plan.types.resets import PowerChange, with_resets  # noqa: PLC0415  few runs have resets
+            from _mcast.plan.types.resets import PowerChange, with_resets  # noqa: PLC0415  few runs have resets
 
             changes = (
                 PowerChange(at_s=record.at_s, node=record.host, on=isinstance(record, NodeBooted))

@@ -14,7 +14,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanStream
+from _mcast.plan.types.model import Action, ActionKind, Cast, Plan, PlanStream
 from .model import Membership
 from .schedule import due, near
 from .spans import Spans, normalise

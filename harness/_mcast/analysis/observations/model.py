@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.net.protocols.causes import NO_CAUSE, TableChangeCause
+from _mcast.net.protocols.causes import NO_CAUSE, TableChangeCause
 from .boots import BootRecord
 from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault
 from .multicast import MulticastRecord

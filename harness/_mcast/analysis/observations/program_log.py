@@ -8,8 +8,8 @@ import signal
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.terminal import replace_unprintable, strip_sequences
-from multicast_harness._internal.text import count
+from _mcast.terminal import replace_unprintable, strip_sequences
+from _mcast.text import count
 from .model import StepExecuted
 from .phrases import format_time
 from .program_records import ProgramExited, ProgramOutput, ProgramRecord, ProgramStarted, SignalIncomplete
@@ -152,7 +152,7 @@ def _timed(at_s: float, text: str) -> str:
 
 def format_output(line: str) -> str:
     """Truncate a line of output for a report, and remove control characters and secrets from it."""
-    from multicast_harness._internal.secrets import redact  # noqa: PLC0415  slow to import
+    from _mcast.secrets import redact  # noqa: PLC0415  slow to import
 
     # Secrets are removed first, because a truncated secret is no longer recognisable.
     text = redact(replace_unprintable(strip_sequences(line)), has_comments=False)

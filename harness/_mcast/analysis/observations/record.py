@@ -16,8 +16,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Annotated, Any, NotRequired, Self, cast, get_type_hints
 
-from multicast_harness._internal.errors import Problem, ScenarioError, write_error
-from multicast_harness._internal.net.protocols.causes import TableChangeCause
+from _mcast.errors import Problem, ScenarioError, write_error
+from _mcast.net.protocols.causes import TableChangeCause
 from .boots import BootError, BootFinished, JournalLine
 from .causes import parse_cause
 from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault

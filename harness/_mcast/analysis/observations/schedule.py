@@ -5,7 +5,7 @@ Times are sums and products of decimal fractions, so 0.1 * 3 must compare equal 
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.types.model import PlanStream
+from _mcast.plan.types.model import PlanStream
 from .spans import Spans
 
 _SAME_S = 1e-9

@@ -7,7 +7,7 @@ that users see is in the ``causes`` module.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
 
 STORED_SENTENCES = {
     CauseKind.UNKNOWN: "{text}",

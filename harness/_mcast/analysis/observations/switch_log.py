@@ -8,9 +8,9 @@ from collections.abc import Container, Iterable, Iterator
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
 from .model import Igmp, Mode, TableUpdate
 
 Event = TableUpdate | Mode | Igmp

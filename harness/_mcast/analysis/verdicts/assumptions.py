@@ -11,13 +11,13 @@ from functools import cached_property
 from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
-from multicast_harness._internal.plan.neighbours import QUEUED_S, crosses_router, unicast_traffic
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.fragmented_flows import fragmented_flows
+from _mcast.plan.neighbours import QUEUED_S, crosses_router, unicast_traffic
+from _mcast.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import (
     ActionKind,
     Audience,
     Cast,
@@ -36,7 +36,7 @@ from multicast_harness._internal.plan.types.model import (
     Plan,
     Subject,
 )
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.plan.types.tools import PlanTool
 from ..observations.history import History
 from ..observations.model import ClusterLost
 from ..observations.program_groups import groups_of_programs
@@ -53,7 +53,7 @@ from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from _mcast.plan.workloads.corosync import PlanCorosync
     from .races.cluster_races import ClusterRaces
 
 _TOKEN_RETRANSMITS = 4.2
@@ -177,7 +177,7 @@ class Selector:
     def _bypassed_routers(self, until_s: float) -> Iterator[Assumption]:
         """Yield an assumption for each router whose kernel has more state than the lab's forwarding uses."""
         for router in self._history.userspace_routers:
-            from multicast_harness._internal.plan.router_rules import has_only_rules  # noqa: PLC0415  most plans have no routes
+            from _mcast.plan.router_rules import has_only_rules  # noqa: PLC0415  most plans have no routes
 
             if self._history.programs.started_on(router, until_s) or not has_only_rules(self._plan, router):
                 reason = (
@@ -241,7 +241,7 @@ class Selector:
         is_predicted = self._is_predicted
         if condition in {AssumptionCondition.PREDICTED, AssumptionCondition.IN_LAB}:
             return is_predicted == (condition is AssumptionCondition.PREDICTED)
-        from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+        from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
         assert isinstance(tool, PlanCorosync)
         until_s = end_time_s(expectation)
@@ -269,7 +269,7 @@ class Selector:
         This is the case if a node left the ring because it failed to receive multicast, or if a switch
         withheld the cluster's group.
         """
-        from multicast_harness._internal.net.protocols.totem.effects import GatherReason  # noqa: PLC0415  most plans have no cluster
+        from _mcast.net.protocols.totem.effects import GatherReason  # noqa: PLC0415  most plans have no cluster
 
         until_s = end_time_s(expectation)
         was_whole = False

@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import combinations
 
-from multicast_harness._internal.plan.types.outages import find_cluster_outages
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.types.outages import find_cluster_outages
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.model import ClusterFormed, ClusterLost
 

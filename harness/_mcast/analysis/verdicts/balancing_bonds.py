@@ -9,8 +9,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.types.bonds import PlanBond
-from multicast_harness._internal.plan.types.model import (
+from _mcast.plan.types.bonds import PlanBond
+from _mcast.plan.types.model import (
     ActionKind,
     Cast,
     End,
@@ -20,7 +20,7 @@ from multicast_harness._internal.plan.types.model import (
     Plan,
     Subject,
 )
-from multicast_harness._internal.scenario.sections.bonds import BondMode
+from _mcast.scenario.sections.bonds import BondMode
 from ..observations.history import History
 from .host_load import end_time_s
 

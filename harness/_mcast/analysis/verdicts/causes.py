@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.types.model import End
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.plan.types.model import End
+from _mcast.plan.types.tools import PlanTool
 from ..explanation.firewalls import drops_datagram
 from ..explanation.model import Explanation, HopKind
 from ..explanation.network_state import NetworkState

@@ -9,8 +9,8 @@ from bisect import bisect_left
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.plan.types.model import ExpectCluster
-from multicast_harness._internal.plan.types.outages import Outage, Outages, find_restarts, is_running
+from _mcast.plan.types.model import ExpectCluster
+from _mcast.plan.types.outages import Outage, Outages, find_restarts, is_running
 from ..observations.history import History
 from . import phrases
 from .availability import Period, merged

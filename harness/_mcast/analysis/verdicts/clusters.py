@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, ExpectCluster
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.types.model import Action, ActionKind, Cast, ExpectCluster
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..explanation import Explanation
 from ..explanation.steps import describe_interface_fault
 from ..observations.history import History

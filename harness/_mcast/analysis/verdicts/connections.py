@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.model import ExpectConnections
+from _mcast.plan.types.connections import PlanConnections
+from _mcast.plan.types.model import ExpectConnections
 from ..observations.history import History
 from . import phrases
 from .finding import Finding

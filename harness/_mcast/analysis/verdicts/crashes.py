@@ -14,15 +14,15 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.types.tools import PlanTool
 from ..observations.history import History
 from ..observations.model import ClusterFormed, ClusterStartFailed, ToolCrashed, ToolEnded
 from ..observations.phrases import format_time
 from ..observations.program_log import format_status
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from _mcast.plan.workloads.corosync import PlanCorosync
 
 RING_MERGE = "ring-merge"
 """The ``subject`` parameter of the assumption that corosync does not abort in a merge."""
@@ -108,7 +108,7 @@ def merge_assumptions(history: History, tool: PlanTool, until_s: float) -> Itera
     """
     if tool.program != "corosync":
         return
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     assert isinstance(tool, PlanCorosync)
     yield from _address_assumptions(history, tool, until_s)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.model import UNBOUNDED, Audience, ExpectDelivery, ExpectMatrix
+from _mcast.plan.types.model import UNBOUNDED, Audience, ExpectDelivery, ExpectMatrix
 from ..observations.history import History
 from ..observations.spans import intersect
 from . import phrases

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import permutations
 
-from multicast_harness._internal.plan.types.model import Cast, ExpectFound
-from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from _mcast.plan.types.model import Cast, ExpectFound
+from _mcast.plan.workloads.discovery import PlanDiscovery
 from ..observations.history import History
 from . import phrases
 from .finding import Finding

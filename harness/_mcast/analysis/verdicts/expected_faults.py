@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.model import (
+from _mcast.plan.types.model import (
     UNBOUNDED,
     Audience,
     Expectation,
@@ -26,7 +26,7 @@ from multicast_harness._internal.plan.types.model import (
     ExpectSilence,
     ExpectStop,
 )
-from multicast_harness._internal.plan.types.programs import ProgramCheck
+from _mcast.plan.types.programs import ProgramCheck
 from ..observations.history import History
 from .judge import judge_expectation
 from .model import Verdict

@@ -10,14 +10,9 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.types.fencing import (
-    DEVICE_FEED_S,
-    SBD_TIMEOUT_FACTOR,
-    FencingKind,
-    FencingPolicy,
-)
-from multicast_harness._internal.plan.types.outages import find_outages
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.types.fencing import DEVICE_FEED_S, SBD_TIMEOUT_FACTOR, FencingKind, FencingPolicy
+from _mcast.plan.types.outages import find_outages
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from . import phrases
 from .availability import SETTLING_S, Availability, Pause, Period, clipped, gaps, merged

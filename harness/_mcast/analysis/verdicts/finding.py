@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.types.model import Audience, Subject
+from _mcast.plan.types.model import Audience, Subject
 from . import phrases
 from .conclusions import delivery_conclusion
 from .model import Matrix, NodeFencing, Reception, Status

@@ -19,7 +19,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import assert_never
 
-from multicast_harness._internal.plan.types.model import (
+from _mcast.plan.types.model import (
     Expectation,
     ExpectCluster,
     ExpectConnections,
@@ -119,8 +119,8 @@ def describe_token_timeout(history: History, expectation: Expectation, slack_s: 
     """
     if not isinstance(expectation, ExpectCluster):
         return ""
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-    from multicast_harness._internal.plan.workloads.knet import link_timers  # noqa: PLC0415
+    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from _mcast.plan.workloads.knet import link_timers  # noqa: PLC0415
 
     cluster = next(
         planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import assert_never
 
-from multicast_harness._internal.plan.types.model import (
+from _mcast.plan.types.model import (
     Expectation,
     ExpectCluster,
     ExpectConnections,

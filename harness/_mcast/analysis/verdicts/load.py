@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.types.model import ExpectLoad
+from _mcast.plan.types.model import ExpectLoad
 from ..observations.history import History
 from . import phrases
 from .delivery import arrived, lost

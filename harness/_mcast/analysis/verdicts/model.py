@@ -10,9 +10,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.plan.relevance import relevant_assumptions
-from multicast_harness._internal.plan.types.model import Expectation, Plan
+from _mcast.assumptions import Assumption
+from _mcast.plan.relevance import relevant_assumptions
+from _mcast.plan.types.model import Expectation, Plan
 from ..explanation.model import Explanation
 
 

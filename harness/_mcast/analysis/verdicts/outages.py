@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import combinations, islice
 
-from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectCluster
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.types.model import UNBOUNDED, ExpectCluster
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.schedule import first_due
 from . import phrases

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import assert_never
 
-from multicast_harness._internal.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
+from _mcast.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
 from ..observations.history import Flow, History
 from ..observations.schedule import due
 from ..observations.spans import Spans, intersect, normalise, size, subtract

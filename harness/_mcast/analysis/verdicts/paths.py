@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable
 
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.plan.types.model import Plan
 
 
 def networks_until(plan: Plan, until_s: float) -> list[Plan]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.plan.types.model import UNBOUNDED
-from multicast_harness._internal.text import count, join_names
+from _mcast.plan.types.model import UNBOUNDED
+from _mcast.text import count, join_names
 from ..observations.phrases import change, format_time, names
 
 __all__ = [

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.topology.static_routes import StaticRoutes, configured_prefix_length
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.topology.static_routes import StaticRoutes, configured_prefix_length
+from _mcast.plan.types.model import Plan, PlanHost
 from ..observations.history import History
 
 

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import islice
 
-from multicast_harness._internal.plan.types.model import ActionKind, ExpectProgram
-from multicast_harness._internal.plan.types.programs import ProgramCheck, ProgramOperation
+from _mcast.plan.types.model import ActionKind, ExpectProgram
+from _mcast.plan.types.programs import ProgramCheck, ProgramOperation
 from ..observations.history import History
 from ..observations.phrases import format_time, names
 from ..observations.program_log import Execution, describe_activity, find_output, format_output, format_status

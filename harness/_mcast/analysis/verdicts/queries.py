@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectQueries
+from _mcast.plan.types.model import UNBOUNDED, ExpectQueries
 from ..explanation.network_state import NetworkState
 from ..explanation.reasons import sentences
 from ..observations.history import History

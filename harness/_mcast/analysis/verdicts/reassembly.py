@@ -11,8 +11,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.fragments import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.fragments import (
     QUEUE_BYTES,
     REASSEMBLY_LIMIT_BYTES,
     REASSEMBLY_TIMEOUT_S,
@@ -20,9 +20,9 @@ from multicast_harness._internal.net.protocols.fragments import (
     packet_sizes,
     scaled_timeout_s,
 )
-from multicast_harness._internal.plan.fragmented_flows import FragmentedFlow
-from multicast_harness._internal.plan.types.model import Audience, Plan, Subject
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.plan.fragmented_flows import FragmentedFlow
+from _mcast.plan.types.model import Audience, Plan, Subject
+from _mcast.plan.types.tools import PlanTool
 from ..observations.history import History
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4

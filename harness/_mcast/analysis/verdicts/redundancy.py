@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from itertools import permutations
 
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_fields import NodeConfiguration
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.config.cluster import Transport
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.corosync_fields import NodeConfiguration
 from ..observations.history import History
 from . import phrases
 

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 
-from multicast_harness._internal.plan.types.model import Cast, ExpectReport, PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
+from _mcast.plan.types.model import Cast, ExpectReport, PlanStream
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.probe_replies import all_reply_streams
 from ..observations.cluster_startup import count_startup_messages
 from ..observations.history import History
 from ..observations.probe_log import PeerAnswers

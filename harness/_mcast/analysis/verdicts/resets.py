@@ -5,7 +5,7 @@ A reset is a fact. The absence of a reset counts only if the software had starte
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+from _mcast.plan.types.fencing import FencingKind, FencingPolicy
 from ..observations.model import NodeReset
 from ..observations.phrases import describe_reset, format_time
 from .availability import Availability, Period

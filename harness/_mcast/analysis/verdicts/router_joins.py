@@ -6,20 +6,13 @@ from collections.abc import Iterator
 from ipaddress import ip_address
 from itertools import permutations, product
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.causes import CauseKind
-from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
-from multicast_harness._internal.plan.types.model import (
-    Cast,
-    Expectation,
-    ExpectReport,
-    Plan,
-    PlanStream,
-    Subject,
-)
-from multicast_harness._internal.plan.types.multicast_paths import find_domains, routed_streams
-from multicast_harness._internal.plan.types.routing import Forwarding, PlanRoute
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.causes import CauseKind
+from _mcast.net.protocols.dialect import Dialect, source_specific
+from _mcast.plan.types.model import Cast, Expectation, ExpectReport, Plan, PlanStream, Subject
+from _mcast.plan.types.multicast_paths import find_domains, routed_streams
+from _mcast.plan.types.routing import Forwarding, PlanRoute
+from _mcast.plan.types.tools import PlanTool
 from ..observations.history import History
 from ..observations.model import TableUpdate
 from ..observations.schedule import due

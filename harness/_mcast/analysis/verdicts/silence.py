@@ -10,14 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.types.model import (
-    UNBOUNDED,
-    Audience,
-    Cast,
-    ExpectSilence,
-    PlanStream,
-    Subject,
-)
+from _mcast.plan.types.model import UNBOUNDED, Audience, Cast, ExpectSilence, PlanStream, Subject
 from ..observations.history import History
 from ..observations.schedule import first_due
 from ..observations.spans import Spans, intersect, normalise, subtract

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable
 from itertools import pairwise
 
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters, runs_real_programs
+from _mcast.plan.workloads.real_programs import installed_clusters, runs_real_programs
 from ..observations.history import History
 from ..observations.model import LOGGED_PAUSE, HostDisturbance
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import ExpectTables
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.model import ExpectTables
 from ..observations.history import History
 from ..observations.switch_log import protocol_of
 from . import phrases

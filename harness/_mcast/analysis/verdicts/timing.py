@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.types.model import ExpectHeal, ExpectStop
+from _mcast.plan.types.model import ExpectHeal, ExpectStop
 from ..observations.history import History
 from ..observations.schedule import first_due
 from . import phrases

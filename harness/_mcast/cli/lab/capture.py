@@ -12,10 +12,10 @@ from typing import BinaryIO
 
 import click
 
-from multicast_harness._internal.engine.control import capturing, client, local_exec
-from multicast_harness._internal.errors import HostError, write_error
-from multicast_harness._internal.files import replacing
-from multicast_harness._internal.output import OutputKind, check_output
+from _mcast.engine.control import capturing, client, local_exec
+from _mcast.errors import HostError, write_error
+from _mcast.files import replacing
+from _mcast.output import OutputKind, check_output
 from ..shared.lab_options import lab_option, select_lab
 
 _EXAMPLES = """Capture traffic in both directions on a node's interface or a switch port, until you press

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.engine.control import addresses, client
-from multicast_harness._internal.errors import ExitCode
+from _mcast.engine.control import addresses, client
+from _mcast.errors import ExitCode
 from ..shared.lab_options import lab_option, select_lab
 
 

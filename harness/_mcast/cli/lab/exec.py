@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.engine.control import client
+from _mcast.engine.control import client
 from ..shared.lab_options import lab_option, run_program, select_lab
 
 _EXAMPLES = """Run a program on a node, or in a switch's network namespace.

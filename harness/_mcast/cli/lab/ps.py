@@ -8,10 +8,10 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.engine.control import addresses, client
-from multicast_harness._internal.engine.control.addresses import NoLabError
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.name_matching import format_names
+from _mcast.engine.control import addresses, client
+from _mcast.engine.control.addresses import NoLabError
+from _mcast.errors import ExitCode
+from _mcast.name_matching import format_names
 from ..shared import common
 
 _HEAD = ("LAB", "SCENARIO", "AGE", "SPEED", "NODES", "SWITCHES")

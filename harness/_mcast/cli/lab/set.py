@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.engine.control import client
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.engine.control import client
+from _mcast.errors import ExitCode
+from _mcast.scenario.source.duration import text as seconds
 from ..shared.lab_options import lab_option, select_lab
 
 _EXAMPLES = """Change a running lab. Each STEP can be any step of a scenario timeline, and uses the same

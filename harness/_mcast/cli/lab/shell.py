@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.engine.control import client
+from _mcast.engine.control import client
 from ..shared.lab_options import lab_option, run_program, select_lab
 
 

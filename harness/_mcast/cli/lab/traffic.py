@@ -6,12 +6,12 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.analysis.verdicts.model import Matrix, Reception
-from multicast_harness._internal.engine.control import client
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.reporting.text import grid
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.analysis.verdicts.model import Matrix, Reception
+from _mcast.engine.control import client
+from _mcast.errors import ExitCode
+from _mcast.name_matching import format_names
+from _mcast.reporting.text import grid
+from _mcast.scenario.source.duration import text as seconds
 from ..shared.lab_options import lab_option, select_lab
 
 _LOST = ".+"

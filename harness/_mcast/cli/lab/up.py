@@ -8,16 +8,16 @@ from dataclasses import replace
 
 import click
 
-from multicast_harness._internal.engine.control import addresses
-from multicast_harness._internal.engine.lab_choice import resolve_backend
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.keep_running import name_of
-from multicast_harness._internal.engine.runner.persistent_labs import LabRequest, start_lab
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.live_steps import LiveScenario, all_link_ends
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from _mcast.engine.control import addresses
+from _mcast.engine.lab_choice import resolve_backend
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.keep_running import name_of
+from _mcast.engine.runner.persistent_labs import LabRequest, start_lab
+from _mcast.errors import ExitCode
+from _mcast.name_matching import format_names
+from _mcast.plan.live_steps import LiveScenario, all_link_ends
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
 from ..shared import common
 from ..shared.heartbeat import HEARTBEAT
 from ..shared.host_control_option import host_control_option
@@ -81,7 +81,7 @@ def command(
     plan = _with_delay_relays(scenario.plan(), variant, delays=delays)
     if speed is not None:
         plan = replace(plan, speed=speed)
-    from multicast_harness._internal.plan.workloads.cluster_pace import sustainable_speed  # noqa: PLC0415  slow to import
+    from _mcast.plan.workloads.cluster_pace import sustainable_speed  # noqa: PLC0415  slow to import
 
     if (slower := sustainable_speed(plan)) < plan.speed:
         click.echo(

@@ -7,15 +7,15 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.analysis.explanation import lines
-from multicast_harness._internal.api.explaining import explain_run
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.engine.runner.folder import PLAN, check_folder
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.text import explanation_data
-from multicast_harness._internal.scenario.variant_path import split
-from multicast_harness._internal.terminal import terminal_width, wrap_lines
+from _mcast.analysis.explanation import lines
+from _mcast.api.explaining import explain_run
+from _mcast.engine.runner import backends, plan_file
+from _mcast.engine.runner.folder import PLAN, check_folder
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.text import explanation_data
+from _mcast.scenario.variant_path import split
+from _mcast.terminal import terminal_width, wrap_lines
 from ..shared import common
 from ..shared.kernel_option import kernel_option
 from ..shared.selection import Overrides, plans, variants

@@ -7,18 +7,18 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.folder import PLAN, SOURCE, check_folder
-from multicast_harness._internal.engine.runner.review.checks import with_review
-from multicast_harness._internal.engine.runner.review.conclusion import apply_review, with_stored_review
-from multicast_harness._internal.engine.runner.stored_runs import evaluate_folder
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.real_switch import check_device_access
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.history import History
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.folder import PLAN, SOURCE, check_folder
+from _mcast.engine.runner.review.checks import with_review
+from _mcast.engine.runner.review.conclusion import apply_review, with_stored_review
+from _mcast.engine.runner.stored_runs import evaluate_folder
+from _mcast.errors import ExitCode
+from _mcast.name_matching import format_names
+from _mcast.plan.build import build
+from _mcast.plan.real_switch import check_device_access
+from _mcast.plan.types.model import Plan
 from ..shared import common
 from ..shared.results import Results
 from ..shared.selection import variants
@@ -67,7 +67,7 @@ def command(
         outcome = with_stored_review(stored.outcome, run)
     results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
     if strict and (outcome.virtual or not History(stored.records, plan).is_from_earlier_release):
-        from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  slow to import
+        from _mcast.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  slow to import
 
         outcome = with_repetitions(outcome)
     results.add(outcome)

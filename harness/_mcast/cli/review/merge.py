@@ -12,18 +12,18 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output, is_same_file, write_output
-from multicast_harness._internal.reporting.html.report import Run, report
-from multicast_harness._internal.reporting.html.target import PAGE
-from multicast_harness._internal.reporting.results import Result
-from multicast_harness._internal.reporting.text.assumptions import overview
-from multicast_harness._internal.testing.sharding import durations
-from multicast_harness._internal.testing.sharding.junit import KIND, junit
-from multicast_harness._internal.testing.sharding.merge import MergedResults, merge
-from multicast_harness._internal.testing.sharding.record import NAME, RunResult, files
-from multicast_harness._internal.testing.sharding.search import Search, search
-from multicast_harness._internal.text import abbreviate
+from _mcast.errors import ExitCode
+from _mcast.output import check_output, is_same_file, write_output
+from _mcast.reporting.html.report import Run, report
+from _mcast.reporting.html.target import PAGE
+from _mcast.reporting.results import Result
+from _mcast.reporting.text.assumptions import overview
+from _mcast.testing.sharding import durations
+from _mcast.testing.sharding.junit import KIND, junit
+from _mcast.testing.sharding.merge import MergedResults, merge
+from _mcast.testing.sharding.record import NAME, RunResult, files
+from _mcast.testing.sharding.search import Search, search
+from _mcast.text import abbreviate
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
 from ..shared.results import format_counts, most_severe

@@ -10,17 +10,17 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.engine.runner.attempts import is_superseded
-from multicast_harness._internal.engine.runner.folder import RECORDS
-from multicast_harness._internal.engine.runner.stored_runs import folders, load
-from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.output import check_output, write_output
-from multicast_harness._internal.reporting.html.grid import result_of
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.report import Run, customer_report, report
-from multicast_harness._internal.reporting.html.target import PAGE
-from multicast_harness._internal.reporting.results import load_test_result
-from multicast_harness._internal.site_tools import advice_for, declared_advice
+from _mcast.engine.runner.attempts import is_superseded
+from _mcast.engine.runner.folder import RECORDS
+from _mcast.engine.runner.stored_runs import folders, load
+from _mcast.errors import ExitCode, ScenarioError
+from _mcast.output import check_output, write_output
+from _mcast.reporting.html.grid import result_of
+from _mcast.reporting.html.masking import Mask
+from _mcast.reporting.html.report import Run, customer_report, report
+from _mcast.reporting.html.target import PAGE
+from _mcast.reporting.results import load_test_result
+from _mcast.site_tools import advice_for, declared_advice
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
 from ..shared.progress import ProgressLine

@@ -10,33 +10,27 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.api.inspecting import inspector_for
-from multicast_harness._internal.engine.lab_choice import with_chosen_lab
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.engine.runner.folder import (
-    DEFAULT_PARENT,
-    PLAN,
-    RECORDS,
-    check_folder,
-    is_locked,
-)
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.timeline.model import RunTimeline
-from multicast_harness._internal.reporting.tui.keyboard import Keyboard
-from multicast_harness._internal.reporting.tui.lines import printable
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.api.inspecting import inspector_for
+from _mcast.engine.lab_choice import with_chosen_lab
+from _mcast.engine.runner import backends, plan_file
+from _mcast.engine.runner.folder import DEFAULT_PARENT, PLAN, RECORDS, check_folder, is_locked
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.reporting.timeline.model import RunTimeline
+from _mcast.reporting.tui.keyboard import Keyboard
+from _mcast.reporting.tui.lines import printable
 from ..shared import common
 from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.results import Results
 from ..shared.selection import Overrides, plans, variants, warn
 
 if TYPE_CHECKING:  # importing it loads the rendering libraries
-    from multicast_harness._internal.reporting.tui.feeds import Feed
+    from _mcast.reporting.tui.feeds import Feed
 
 _EXAMPLES = """Watch a run: the state of each switch, the queries and reports, and which hosts receive from
 which senders.
@@ -110,7 +104,7 @@ def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
     check_folder(run)
     plan = plan_file.load(run / PLAN)
     if is_locked(run):
-        from multicast_harness._internal.reporting.tui.feeds import FolderFeed  # noqa: PLC0415  needed only for a run in progress
+        from _mcast.reporting.tui.feeds import FolderFeed  # noqa: PLC0415  needed only for a run in progress
 
         _follow(FolderFeed(plan, run), plain=plain)
         return ExitCode.PASSED
@@ -130,7 +124,7 @@ def _watch_prediction(plan: Plan, backend: str, *, plain: bool, pace: float | No
 
 
 def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
-    from multicast_harness._internal.reporting.tui.feeds import LabFeed  # noqa: PLC0415  loads the rendering libraries
+    from _mcast.reporting.tui.feeds import LabFeed  # noqa: PLC0415  loads the rendering libraries
 
     with LabFeed(request) as run:
         if not _follow(run, plain=plain) or run.outcome is None:
@@ -144,7 +138,7 @@ def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
 
 def _follow(feed: Feed, *, plain: bool) -> bool:
     """Show a run in progress. Return False if the user quit before it ended."""
-    from multicast_harness._internal.reporting.tui import watch  # noqa: PLC0415
+    from _mcast.reporting.tui import watch  # noqa: PLC0415
 
     if plain:
         watch.follow_as_text(feed, click.echo)
@@ -155,7 +149,7 @@ def _follow(feed: Feed, *, plain: bool) -> bool:
 
 def _show(plan: Plan, story: RunTimeline, *, plain: bool, pace: float | None) -> None:
     """Replay a finished run, or print its events in plain mode."""
-    from multicast_harness._internal.reporting.tui import watch  # noqa: PLC0415
+    from _mcast.reporting.tui import watch  # noqa: PLC0415
 
     if plain:
         watch.print_remaining(story, click.echo)

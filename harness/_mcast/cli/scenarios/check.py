@@ -10,22 +10,22 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.engine.lab_choice import choose_for_validation
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.engine.runner.program_checks import check_program_files
-from multicast_harness._internal.engine.runner.review.checks import preview
-from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
-from multicast_harness._internal.plan.build import build_variants
-from multicast_harness._internal.plan.relevance import omitted_assumptions, relevant_assumptions
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.text.assumptions import block, counted
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles import loader as profiles
-from multicast_harness._internal.terminal import fit_terminal
-from multicast_harness._internal.verdict.acceptance import unaccepted
+from _mcast.engine.lab_choice import choose_for_validation
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.limit_locations import check_supported
+from _mcast.engine.runner.program_checks import check_program_files
+from _mcast.engine.runner.review.checks import preview
+from _mcast.errors import ExitCode, Problem, ScenarioError
+from _mcast.plan.build import build_variants
+from _mcast.plan.relevance import omitted_assumptions, relevant_assumptions
+from _mcast.plan.types.disconnections import DisconnectionKind
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.text.assumptions import block, counted
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles import loader as profiles
+from _mcast.terminal import fit_terminal
+from _mcast.verdict.acceptance import unaccepted
 from ..shared import common
 from ..shared.selection import find_scenario_files, warn
 

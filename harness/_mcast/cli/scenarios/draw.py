@@ -9,18 +9,18 @@ from tempfile import TemporaryDirectory
 
 import click
 
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.folder import PLAN
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.output import OutputKind, write_output
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.drawio import drawio
-from multicast_harness._internal.reporting.diagram.graphviz import dot
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.diagram.svg import svg
-from multicast_harness._internal.scenario import topology
-from multicast_harness._internal.scenario.file_names import SUFFIX
-from multicast_harness._internal.scenario.variant_path import split
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.folder import PLAN
+from _mcast.errors import ExitCode, HostError
+from _mcast.output import OutputKind, write_output
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.diagram.drawio import drawio
+from _mcast.reporting.diagram.graphviz import dot
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.diagram.svg import svg
+from _mcast.scenario import topology
+from _mcast.scenario.file_names import SUFFIX
+from _mcast.scenario.variant_path import split
 from ..shared import common
 from ..shared.inputs import run_inputs
 from ..shared.selection import Overrides, plans, variants

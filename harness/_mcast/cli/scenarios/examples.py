@@ -10,16 +10,16 @@ from pathlib import Path
 
 import click
 
+from _mcast.errors import ExitCode, write_error
+from _mcast.name_matching import resolve_name
+from _mcast.output import OverwriteError, write_output
+from _mcast.scenario import topology
+from _mcast.scenario.faults import CatalogueEntry, group_by_symptom, read_catalogue
+from _mcast.scenario.file_names import scenario_stem
+from _mcast.scenario.source import closest
+from _mcast.terminal import fit_terminal, wrap
+from _mcast.text import count
 from multicast_harness import shipped
-from multicast_harness._internal.errors import ExitCode, write_error
-from multicast_harness._internal.name_matching import resolve_name
-from multicast_harness._internal.output import OverwriteError, write_output
-from multicast_harness._internal.scenario import topology
-from multicast_harness._internal.scenario.faults import CatalogueEntry, group_by_symptom, read_catalogue
-from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.terminal import fit_terminal, wrap
-from multicast_harness._internal.text import count
 from ..shared import common
 from ..shared.bundled import MODELINE_PREFIX, modeline
 
@@ -220,7 +220,7 @@ def _folder_files(folder: Path) -> dict[Path, Path]:
 
 def _source_files(entry: CatalogueEntry) -> dict[Path, Path]:
     """Return the bundled files of a scenario, keyed by their paths within the copy."""
-    from multicast_harness._internal.scenario.loader import load  # noqa: PLC0415  a list needs no validation
+    from _mcast.scenario.loader import load  # noqa: PLC0415  a list needs no validation
 
     scenario = shipped.folder("scenarios") / entry.path
     files = {Path(scenario.name): scenario}

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.backends import requested
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output, write_output
-from multicast_harness._internal.reporting.html.grid import result_of
-from multicast_harness._internal.reporting.text.outcomes import text
-from multicast_harness._internal.testing.sharding.durations import name_of
-from multicast_harness._internal.testing.sharding.junit import KIND, junit
-from multicast_harness._internal.testing.sharding.record import RunResult
+from _mcast.engine.runner.backends import requested
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.errors import ExitCode
+from _mcast.output import check_output, write_output
+from _mcast.reporting.html.grid import result_of
+from _mcast.reporting.text.outcomes import text
+from _mcast.testing.sharding.durations import name_of
+from _mcast.testing.sharding.junit import KIND, junit
+from _mcast.testing.sharding.record import RunResult
 
 _OPTION = "--junit"
 

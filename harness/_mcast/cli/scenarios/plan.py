@@ -6,8 +6,8 @@ import json
 
 import click
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.serialize.text import as_json, describe
+from _mcast.errors import ExitCode
+from _mcast.plan.serialize.text import as_json, describe
 from ..shared import common
 from ..shared.selection import Overrides, plans, variants
 

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.engine.batch.processes import answers, in_index_order
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.events import Finished, PhaseEntered, ignore
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.review.checks import reviewed_outcome
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.engine.batch.processes import answers, in_index_order
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.events import Finished, PhaseEntered, ignore
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.review.checks import reviewed_outcome
+from _mcast.errors import ExitCode
+from _mcast.plan.types.model import Plan
 from ..shared import common
 from ..shared.assumption_options import alternatives_option, alternatives_tester, no_cache_option
 from ..shared.progress import ProgressLine
@@ -76,8 +76,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         if folder is None:
             prediction = predict(plan, listen=listen, key=_key(plan), explains_fault=results.shows_passes)
             return reviewed_outcome(prediction, selected[number])
-        from multicast_harness._internal.engine.runner.request import RunRequest  # noqa: PLC0415  needed only with --folder
-        from multicast_harness._internal.engine.runner.session import run_plan  # noqa: PLC0415  needed only with --folder
+        from _mcast.engine.runner.request import RunRequest  # noqa: PLC0415  needed only with --folder
+        from _mcast.engine.runner.session import run_plan  # noqa: PLC0415  needed only with --folder
 
         request = RunRequest(
             plan=plan,

@@ -11,22 +11,22 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.api.inspecting import inspector_for
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.lab_choice import describe_long_run, with_chosen_lab
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.events import Event, Finished, LabLeftRunning
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.program_checks import ALLOW_OPTION
-from multicast_harness._internal.engine.runner.real_switch import attach_real_switch, check_one_configuration
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.session import order_backends
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
-from multicast_harness._internal.output import check_output, write_output
-from multicast_harness._internal.site_tools import declared_advice
+from _mcast.api.inspecting import inspector_for
+from _mcast.engine.common.real_switch import RealSwitch
+from _mcast.engine.lab_choice import describe_long_run, with_chosen_lab
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.events import Event, Finished, LabLeftRunning
+from _mcast.engine.runner.folder import DEFAULT_PARENT
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.program_checks import ALLOW_OPTION
+from _mcast.engine.runner.real_switch import attach_real_switch, check_one_configuration
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.session import order_backends
+from _mcast.errors import ExitCode
+from _mcast.net.sockets.termination_signals import signals_blocked
+from _mcast.output import check_output, write_output
+from _mcast.site_tools import declared_advice
 from ..shared import common
 from ..shared.assumption_options import alternatives_option, alternatives_tester, no_cache_option
 from ..shared.host_control_option import host_control_option
@@ -34,19 +34,12 @@ from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.other_hosts import allow_other_hosts_option, can_prompt, confirmation
 from ..shared.progress import ProgressLine
 from ..shared.results import Results
-from ..shared.selection import (
-    Overrides,
-    capture,
-    plans,
-    resolve_captures,
-    variants,
-    warn,
-)
+from ..shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
 from ..shared.value_types import Duration
 from .run_records import RunBookkeeper, parse_shard_option
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.testing.sharding.partition import Shard
+    from _mcast.testing.sharding.partition import Shard
 
 _EXAMPLES = """Run each variant in a lab, and check which hosts received multicast from which senders, and
 when.
@@ -69,7 +62,7 @@ Examples:
 def _check_html_option(_context: click.Context, _option: click.Parameter, html: Path | None) -> Path | None:
     """Reject the ``--html`` option before any run starts if the output file cannot be written."""
     if html is not None:
-        from multicast_harness._internal.reporting.html.target import PAGE  # noqa: PLC0415  needed only with --html
+        from _mcast.reporting.html.target import PAGE  # noqa: PLC0415  needed only with --html
 
         check_output(html, PAGE, option="--html")
     return html
@@ -280,8 +273,8 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
     plans = [attach_real_switch(request).plan for request in requests.values()]
     if plans and can_prompt() and not switch.allow_other_hosts:
         backends.create(backends.DEFAULT).check_host()
-        from multicast_harness._internal.engine.netns.external.attachment import plan_preflight  # noqa: PLC0415
-        from multicast_harness._internal.engine.netns.external.ports import open_ports  # noqa: PLC0415  needs Linux
+        from _mcast.engine.netns.external.attachment import plan_preflight  # noqa: PLC0415
+        from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415  needs Linux
 
         names = tuple(switch.interfaces.values())
         click.echo(f"listening for other hosts on {', '.join(names)}", err=True)
@@ -294,8 +287,8 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
 def _write_page(html: Path | None, results: Results) -> None:
     """Write the HTML report, if one was requested."""
     if html is not None:
-        from multicast_harness._internal.reporting.html.report import report_for_outcomes  # noqa: PLC0415
-        from multicast_harness._internal.reporting.html.target import PAGE  # noqa: PLC0415  needed only with --html
+        from _mcast.reporting.html.report import report_for_outcomes  # noqa: PLC0415
+        from _mcast.reporting.html.target import PAGE  # noqa: PLC0415  needed only with --html
 
         write_output(html, report_for_outcomes(results.outcomes, declared_advice), PAGE, option="--html")
         click.echo(f"report: {html}", err=True)

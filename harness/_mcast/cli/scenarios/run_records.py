@@ -13,21 +13,21 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.engine.runner.backends import requested
-from multicast_harness._internal.engine.runner.events import Event, Finished
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.engine.runner.backends import requested
+from _mcast.engine.runner.events import Event, Finished
+from _mcast.plan.types.model import Plan
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.testing.sharding.durations import DurationRecorder
-    from multicast_harness._internal.testing.sharding.local_shard import LocalShard
-    from multicast_harness._internal.testing.sharding.partition import Shard
+    from _mcast.testing.sharding.durations import DurationRecorder
+    from _mcast.testing.sharding.local_shard import LocalShard
+    from _mcast.testing.sharding.partition import Shard
 
 
 def parse_shard_option(_context: click.Context, _option: click.Parameter, text: str | None) -> Shard | None:
     """Parse the ``--shard`` option. Raises BadParameter."""
     if text is None:
         return None
-    from multicast_harness._internal.testing.sharding.partition import parse_shard  # noqa: PLC0415  needed only with --shard
+    from _mcast.testing.sharding.partition import parse_shard  # noqa: PLC0415  needed only with --shard
 
     try:
         return parse_shard(text)
@@ -63,13 +63,13 @@ class RunBookkeeper:
         self._measured: DurationRecorder | None = None
         self._part: LocalShard | None = None
         if chosen is not None:
-            from multicast_harness._internal.testing.sharding.local_shard import LocalShard  # noqa: PLC0415  needed only with --shard
+            from _mcast.testing.sharding.local_shard import LocalShard  # noqa: PLC0415  needed only with --shard
 
             self._part = LocalShard(chosen, folder, compare=compare, strict=strict)
             self._part.recorder.mark_pending()
             self.folder = self._part.folder
         elif file is not None:
-            from multicast_harness._internal.testing.sharding.durations import DurationRecorder  # noqa: PLC0415  rarely needed
+            from _mcast.testing.sharding.durations import DurationRecorder  # noqa: PLC0415  rarely needed
 
             self._measured = DurationRecorder(file)
 
@@ -80,7 +80,7 @@ class RunBookkeeper:
         """
         if self._part is None and self._measured is None:
             return selection
-        from multicast_harness._internal.testing.sharding import durations  # noqa: PLC0415  rarely needed
+        from _mcast.testing.sharding import durations  # noqa: PLC0415  rarely needed
 
         runs = {}
         for key, plan in selection.items():

@@ -8,11 +8,11 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.api.searching import search_faults
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.search.faults.loop import DEFAULT_SCHEDULES, Budget
-from multicast_harness._internal.search.faults.space import KINDS, Faults
+from _mcast.api.searching import search_faults
+from _mcast.engine.runner.folder import DEFAULT_PARENT
+from _mcast.errors import ExitCode
+from _mcast.search.faults.loop import DEFAULT_SCHEDULES, Budget
+from _mcast.search.faults.space import KINDS, Faults
 from ..shared import common
 from ..shared.host_control_option import host_control_option
 from ..shared.kernel_option import kernel_option

@@ -8,13 +8,13 @@ import sys
 
 import click
 
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text.assumptions import overview
-from multicast_harness._internal.terminal import fit_terminal, terminal_width
-from multicast_harness._internal.testing.what_if import table
-from multicast_harness._internal.testing.what_if.answer import Row, answers
-from multicast_harness._internal.testing.what_if.question import OPTION, Question, Setting, read_axes
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import ExitCode
+from _mcast.reporting.text.assumptions import overview
+from _mcast.terminal import fit_terminal, terminal_width
+from _mcast.testing.what_if import table
+from _mcast.testing.what_if.answer import Row, answers
+from _mcast.testing.what_if.question import OPTION, Question, Setting, read_axes
 from ..shared import common
 from ..shared.prediction_options import PredictionOptions, prediction_options
 from ..shared.progress import ProgressLine

@@ -17,20 +17,16 @@ from random import Random
 
 import click
 
-from multicast_harness._internal.engine.common.real_switch import parse_switch_mac
-from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S, Survey
-from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError
-from multicast_harness._internal.net.sockets.platform import require_linux
-from multicast_harness._internal.output import OverwriteError, check_output, write_output
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.calibration.bench import DEFAULT_NETWORK, Bench
-from multicast_harness._internal.testing.calibration.inference import LINK_LOCAL, Finding, infer
-from multicast_harness._internal.testing.calibration.procedure import MAX_TIMER_S, Procedure
-from multicast_harness._internal.testing.calibration.profile_file import (
-    Measurement,
-    differs,
-    format_profile,
-)
+from _mcast.engine.common.real_switch import parse_switch_mac
+from _mcast.engine.netns.external.survey import CONVERGENCE_S, Survey
+from _mcast.errors import ArgumentError, ExitCode, HostError
+from _mcast.net.sockets.platform import require_linux
+from _mcast.output import OverwriteError, check_output, write_output
+from _mcast.scenario import profiles
+from _mcast.testing.calibration.bench import DEFAULT_NETWORK, Bench
+from _mcast.testing.calibration.inference import LINK_LOCAL, Finding, infer
+from _mcast.testing.calibration.procedure import MAX_TIMER_S, Procedure
+from _mcast.testing.calibration.profile_file import Measurement, differs, format_profile
 from ..shared import common
 from ..shared.other_hosts import allow_other_hosts_option, confirmation
 from ..shared.progress import ProgressLine, announce
@@ -206,9 +202,9 @@ def _calibrate(
 ) -> tuple[Procedure, ExitCode]:
     """Run a calibration. Return it even if it was stopped early, together with the exit code for the stop."""
     # These modules can be imported only on Linux.
-    from multicast_harness._internal.engine.netns.external.ports import open_ports  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.external.preflight import Preflight  # noqa: PLC0415
-    from multicast_harness._internal.testing.calibration.driver import run_procedure  # noqa: PLC0415
+    from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415
+    from _mcast.engine.netns.external.preflight import Preflight  # noqa: PLC0415
+    from _mcast.testing.calibration.driver import run_procedure  # noqa: PLC0415
 
     line = ProgressLine(sys.stderr, 1)
 

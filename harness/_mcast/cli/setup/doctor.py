@@ -8,9 +8,9 @@ from dataclasses import asdict
 
 import click
 
-from multicast_harness._internal.engine.host_checks import Finding, run_host_checks
-from multicast_harness._internal.engine.readiness import assess_uses
-from multicast_harness._internal.errors import ExitCode
+from _mcast.engine.host_checks import Finding, run_host_checks
+from _mcast.engine.readiness import assess_uses
+from _mcast.errors import ExitCode
 from ..shared import common
 
 _LABS_UNSUPPORTED = "Labs cannot run in this host's own kernel; mcast predict needs no lab."

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.engine.images import cache, preparation
-from multicast_harness._internal.engine.images.limits import MEGABYTE
-from multicast_harness._internal.errors import ExitCode, ImageError, write_error
-from multicast_harness._internal.image_sources import SYNTAX, ImageSource, parse_source
-from multicast_harness._internal.plan.build import build_all
+from _mcast.engine.images import cache, preparation
+from _mcast.engine.images.limits import MEGABYTE
+from _mcast.errors import ExitCode, ImageError, write_error
+from _mcast.image_sources import SYNTAX, ImageSource, parse_source
+from _mcast.plan.build import build_all
 from ..shared import common
 from ..shared.command_group import SuggestingGroup
 from ..shared.progress import ProgressLine

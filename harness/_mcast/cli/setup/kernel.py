@@ -8,9 +8,9 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.engine.kernels import building, cache
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.sockets.platform import cores
+from _mcast.engine.kernels import building, cache
+from _mcast.errors import ExitCode
+from _mcast.net.sockets.platform import cores
 from ..shared import common
 from ..shared.command_group import SuggestingGroup
 from ..shared.progress import ProgressLine

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.net.sockets.platform import require_linux
+from _mcast.errors import ExitCode, HostError
+from _mcast.net.sockets.platform import require_linux
 
 _CUSTOM = Path(__file__).parents[2] / "engine" / "mininet_addon" / "custom.py"
 _EXAMPLES = """Print the path of the file that adds a snooping switch for every profile to Mininet, and an

@@ -11,23 +11,18 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode, HarnessError, LabError, write_error
-from multicast_harness._internal.platform_names import resolve_platform
-from multicast_harness._internal.reporting.text import outcomes
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.testing.platforms import table
-from multicast_harness._internal.testing.platforms.catalogue import (
-    SITUATIONS,
-    Situation,
-    plan_of,
-    write_scenario,
-)
-from multicast_harness._internal.testing.platforms.outcome import columns
+from _mcast.analysis.observations.record import read
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode, HarnessError, LabError, write_error
+from _mcast.platform_names import resolve_platform
+from _mcast.reporting.text import outcomes
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import Profile
+from _mcast.testing.platforms import table
+from _mcast.testing.platforms.catalogue import SITUATIONS, Situation, plan_of, write_scenario
+from _mcast.testing.platforms.outcome import columns
 from ..shared import common
 from ..shared.progress import ProgressLine
 from .profiles import load_profile

@@ -12,14 +12,14 @@ from textwrap import wrap
 
 import click
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.platform_names import resolve_platform
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.loader import FOLDER, OPTIONAL, QUERIER
-from multicast_harness._internal.scenario.profiles.model import Value
-from multicast_harness._internal.scenario.source.decoding import decode
-from multicast_harness._internal.scenario.source.duration import text as duration_text
+from _mcast.errors import ExitCode
+from _mcast.platform_names import resolve_platform
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.loader import FOLDER, OPTIONAL, QUERIER
+from _mcast.scenario.profiles.model import Value
+from _mcast.scenario.source.decoding import decode
+from _mcast.scenario.source.duration import text as duration_text
 from ..shared import common
 
 _EXAMPLES = f"""Show how each platform handles multicast by default.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.errors import ExitCode
+from _mcast.errors import ExitCode
 from ..shared import common
 from ..shared.bundled import modeline, schema_file
 

@@ -7,14 +7,10 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.engine.runner.sensitivity import (
-    DEFAULT_ALTERNATIVES,
-    STRICT_ALTERNATIVES,
-    alternatives_limit,
-)
+from _mcast.engine.runner.sensitivity import DEFAULT_ALTERNATIVES, STRICT_ALTERNATIVES, alternatives_limit
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.runner.outcome import Outcome
+    from _mcast.engine.runner.outcome import Outcome
 
 alternatives_option = click.option(
     "--alternatives",
@@ -31,14 +27,14 @@ def alternatives_tester(
     given: int | None, *, strict: bool, no_cache: bool, on_result: Callable[[], None] | None = None
 ) -> Callable[[Outcome], Outcome]:
     """Return a function that revises the assumptions of a run for ``--alternatives`` and ``--strict``."""
-    from multicast_harness._internal.engine.batch.alternatives import with_alternatives  # noqa: PLC0415  slow to import
-    from multicast_harness._internal.engine.batch.cache import Cache  # noqa: PLC0415
-    from multicast_harness._internal.engine.batch.coordinator import Batch  # noqa: PLC0415
+    from _mcast.engine.batch.alternatives import with_alternatives  # noqa: PLC0415  slow to import
+    from _mcast.engine.batch.cache import Cache  # noqa: PLC0415
+    from _mcast.engine.batch.coordinator import Batch  # noqa: PLC0415
 
     batch = Batch(cache=None if no_cache else Cache(), on_result=on_result)
     limit = alternatives_limit(given, strict=strict)
     if not strict:
         return lambda outcome: with_alternatives(outcome, limit, batch)
-    from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  only strict mode needs it
+    from _mcast.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  only strict mode needs it
 
     return lambda outcome: with_repetitions(with_alternatives(outcome, limit, batch, strict=True), batch)

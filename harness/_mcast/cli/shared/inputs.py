@@ -8,9 +8,9 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.folder import LOG, PLAN, RECORDS, SOURCE, TEST_RESULT
-from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.engine.runner.stored_runs import folders
+from _mcast.engine.runner.folder import LOG, PLAN, RECORDS, SOURCE, TEST_RESULT
+from _mcast.engine.runner.paths import relative_path
+from _mcast.engine.runner.stored_runs import folders
 
 
 def run_inputs(argument: Path) -> Iterator[Path]:

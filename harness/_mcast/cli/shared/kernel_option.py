@@ -9,7 +9,7 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from multicast_harness._internal.engine.runner.backends import AUTO, DEFAULT, VIRTUAL
+from _mcast.engine.runner.backends import AUTO, DEFAULT, VIRTUAL
 
 backend_option = click.option(
     "--backend",

@@ -8,7 +8,7 @@ from typing import TypeVar
 
 import click
 
-from multicast_harness._internal.engine.control import addresses, client
+from _mcast.engine.control import addresses, client
 
 Command = TypeVar("Command", bound=Callable[..., object])
 NODE = "n1"
@@ -42,8 +42,8 @@ def run_program(entered: client.Response, argv: Sequence[str], variables: Mappin
 
     ``variables`` are added to the environment of the device's image, or else to that of this process.
     """
-    from multicast_harness._internal.engine.control import local_exec  # noqa: PLC0415  most commands run no programs
-    from multicast_harness._internal.engine.control.image_process import ImageProcess  # noqa: PLC0415
+    from _mcast.engine.control import local_exec  # noqa: PLC0415  most commands run no programs
+    from _mcast.engine.control.image_process import ImageProcess  # noqa: PLC0415
 
     allowed = entered.said.get("allow_host_control", False)
     image = None

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 import click
 
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.terminal import fit_terminal
+from _mcast.engine.runner import backends
+from _mcast.terminal import fit_terminal
 from .progress import announce
 
 REPLICA_LIMITS = "the lab runs in real time, which takes minutes, and may lack VLANs and bonds"

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import click
 
-from multicast_harness._internal.engine.netns.external.survey import ALLOW_OTHER_HOSTS, Survey
+from _mcast.engine.netns.external.survey import ALLOW_OTHER_HOSTS, Survey
 from .heartbeat import HEARTBEAT
 
 allow_other_hosts_option = click.option(

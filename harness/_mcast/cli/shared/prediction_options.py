@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from multicast_harness._internal.engine.batch.cache import Cache
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner import backends
+from _mcast.engine.batch.cache import Cache
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner import backends
 from .assumption_options import no_cache_option
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.batch.dask_cluster import Cluster
+    from _mcast.engine.batch.dask_cluster import Cluster
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +49,7 @@ class PredictionOptions:
 
 
 def _cluster(address: str) -> Cluster:
-    from multicast_harness._internal.engine.batch.dask_cluster import Cluster  # noqa: PLC0415  needed only with --dask
+    from _mcast.engine.batch.dask_cluster import Cluster  # noqa: PLC0415  needed only with --dask
 
     return Cluster(address)
 

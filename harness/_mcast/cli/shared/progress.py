@@ -13,14 +13,7 @@ from typing import TextIO, assert_never
 
 import click
 
-from multicast_harness._internal.engine.runner.events import (
-    Event,
-    Finished,
-    LabLeftRunning,
-    PhaseEntered,
-    Progress,
-    Queued,
-)
+from _mcast.engine.runner.events import Event, Finished, LabLeftRunning, PhaseEntered, Progress, Queued
 from .common import is_quiet
 from .heartbeat import HEARTBEAT
 

@@ -12,13 +12,13 @@ from dataclasses import replace
 
 import click
 
-from multicast_harness._internal.engine.runner.events import LabLeftRunning
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text import outcomes
-from multicast_harness._internal.reporting.text.assumptions import count_line, overview
-from multicast_harness._internal.scenario.source.duration import format_elapsed
-from multicast_harness._internal.terminal import terminal_width, wrap_lines
+from _mcast.engine.runner.events import LabLeftRunning
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.errors import ExitCode
+from _mcast.reporting.text import outcomes
+from _mcast.reporting.text.assumptions import count_line, overview
+from _mcast.scenario.source.duration import format_elapsed
+from _mcast.terminal import terminal_width, wrap_lines
 
 _MOST_SEVERE_FIRST = (
     ExitCode.INTERRUPTED,

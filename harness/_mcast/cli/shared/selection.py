@@ -11,21 +11,17 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
-from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.file_names import SUFFIX
-from multicast_harness._internal.scenario.loader import LoadedVariant, examine, files
-from multicast_harness._internal.scenario.missing_files import describe_missing
-from multicast_harness._internal.scenario.ownership import (
-    describe_misnamed_files,
-    describe_skipped_files,
-    is_scenario_file,
-)
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.variant_path import split
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.captures import parse_port, resolve_ports
+from _mcast.errors import ArgumentError, Problem, ScenarioError
+from _mcast.plan.build import build, build_all
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.file_names import SUFFIX
+from _mcast.scenario.loader import LoadedVariant, examine, files
+from _mcast.scenario.missing_files import describe_missing
+from _mcast.scenario.ownership import describe_misnamed_files, describe_skipped_files, is_scenario_file
+from _mcast.scenario.source import closest
+from _mcast.scenario.variant_path import split
 from .bundled import find_bundled_copy
 
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.platform_names import resolve_platform
-from multicast_harness._internal.scenario.source import duration
+from _mcast.platform_names import resolve_platform
+from _mcast.scenario.source import duration
 
 
 class Duration(click.ParamType):  # type: ignore[type-arg]  # not generic in older versions of click

@@ -19,21 +19,21 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from math import prod
 
-from multicast_harness._internal.analysis.verdicts.defaults.reach import Influence, find_influence, is_exposed
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import plan_control
-from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.plan.types.conditional import without_folder
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario import loader, profiles
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value, with_values
-from multicast_harness._internal.scenario.profiles.descriptions import describe_value
-from multicast_harness._internal.verdict.acceptance import unaccepted
+from _mcast.analysis.verdicts.defaults.reach import Influence, find_influence, is_exposed
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.controls import plan_control
+from _mcast.plan.serialize.text import digest
+from _mcast.plan.types.conditional import without_folder
+from _mcast.plan.types.model import Plan
+from _mcast.scenario import loader, profiles
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.alternatives import alternatives, format_value, with_values
+from _mcast.scenario.profiles.descriptions import describe_value
+from _mcast.verdict.acceptance import unaccepted
 from ..runner.backends import MODEL
 from ..runner.cached_assumptions import cacheable_assumptions, restore_paths
 from ..runner.outcome import Outcome

@@ -15,8 +15,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal import caches
-from multicast_harness._internal.files import write_atomically
+from _mcast import caches
+from _mcast.files import write_atomically
 from .identity import identity
 from .questions import BatchResult
 

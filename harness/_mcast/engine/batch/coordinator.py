@@ -7,9 +7,9 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HarnessError, HostError
+from _mcast.plan.serialize.text import digest
+from _mcast.plan.types.model import Plan
 from ..runner.backends import MODEL, create
 from ..runner.limit_locations import check_supported
 from . import processes

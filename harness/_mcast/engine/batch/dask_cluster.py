@@ -22,8 +22,8 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
-from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HarnessError, HostError
+from _mcast.plan.types.model import Plan
 from .identity import identity
 from .questions import BatchResult, Extractor, answer
 

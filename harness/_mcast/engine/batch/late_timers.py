@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import Plan
 
 _LATE_QUERY = 1 + 1 / 24
 _LATE_TIMEOUT = 1 + 1 / 16

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from itertools import islice
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from multicast_harness._internal.net.sockets.platform import cores, is_linux
+from _mcast.net.sockets.platform import cores, is_linux
 
 if TYPE_CHECKING:
     from concurrent.futures import Future

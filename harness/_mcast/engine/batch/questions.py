@@ -7,9 +7,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.analysis.observations.model import Started
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Started
+from _mcast.errors import HarnessError
+from _mcast.plan.types.model import Plan
 from ..runner.predict import Prediction, predict_or_interrupt
 
 _EVENTS_PER_DEVICE = 15

@@ -11,12 +11,12 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import product
 
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.snooping_settings import snooping_configurations
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import HarnessError
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.types.model import Cast, Plan
+from _mcast.plan.workloads.probe_replies import all_reply_streams
 from ..runner.backends import MODEL
 from ..runner.outcome import Outcome
 from ..runner.predict import Prediction, predict_or_interrupt

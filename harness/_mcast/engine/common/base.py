@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Record
+from _mcast.plan.types.model import Plan
 from .inspection import HostInspector
 from .real_switch import RealSwitch
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     import socket
     from collections.abc import Mapping
 
-    from multicast_harness._internal.plan.live_steps import LiveScenario
+    from _mcast.plan.live_steps import LiveScenario
     from ..images.prepared import PreparedImage
     from .programs import Controller, ProgramSettings
 

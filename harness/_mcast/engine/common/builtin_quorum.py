@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.observations.model import ClusterQuorum
-from multicast_harness._internal.net.protocols.probes.program import Endpoint
-from multicast_harness._internal.net.protocols.quorum.layer import DeviceRoute, QuorumLayer
-from multicast_harness._internal.net.protocols.quorum.qnetd import QNetd
-from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.quorum_rules import (
+from _mcast.analysis.observations.model import ClusterQuorum
+from _mcast.net.protocols.probes.program import Endpoint
+from _mcast.net.protocols.quorum.layer import DeviceRoute, QuorumLayer
+from _mcast.net.protocols.quorum.qnetd import QNetd
+from _mcast.net.protocols.quorum.service import QuorumChanged
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.quorum_rules import (
     device_config,
     device_interface,
     device_port,

@@ -6,24 +6,17 @@ import random
 from collections.abc import Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu
-from multicast_harness._internal.net.protocols.knet.config import (
-    START_S,
-    TICK_S,
-    KnetConfig,
-    LinkConfig,
-    LinkPolicy,
-    ping_timers,
-)
-from multicast_harness._internal.net.protocols.knet.events import LinkChanged, MtuChanged
-from multicast_harness._internal.net.protocols.knet.transport import KnetTransport
-from multicast_harness._internal.net.protocols.probes.program import Event
-from multicast_harness._internal.net.protocols.totem.transport import Transport, UdpTransport
-from multicast_harness._internal.net.wire.knet import Crypto
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site import cluster as configured
+from _mcast.analysis.observations.model import ClusterLink, ClusterMtu
+from _mcast.config import cluster as configured
+from _mcast.net.protocols.knet.config import START_S, TICK_S, KnetConfig, LinkConfig, LinkPolicy, ping_timers
+from _mcast.net.protocols.knet.events import LinkChanged, MtuChanged
+from _mcast.net.protocols.knet.transport import KnetTransport
+from _mcast.net.protocols.probes.program import Event
+from _mcast.net.protocols.totem.transport import Transport, UdpTransport
+from _mcast.net.wire.knet import Crypto
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
 from .corosync_config import resolved_addresses
 from .event_records import EventContext, RecordConverter
 

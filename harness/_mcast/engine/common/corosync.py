@@ -10,21 +10,21 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost
-from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.program import (
+from _mcast.analysis.observations.model import ClusterFormed, ClusterLost
+from _mcast.config.cluster import Times
+from _mcast.net.protocols.quorum.service import QuorumChanged
+from _mcast.net.protocols.totem.config import TotemConfig
+from _mcast.net.protocols.totem.program import (
     REAL_HOP_S,
     ClusterNodeConfig,
     ClusterProgram,
     RingFormed,
     RingLost,
 )
-from multicast_harness._internal.plan.neighbours import may_change_addresses
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.cluster import Times
+from _mcast.plan.neighbours import may_change_addresses
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
+from _mcast.plan.workloads.corosync import PlanCorosync
 from .builtin_quorum import create_quorum, qnetd_servers, quorum_record
 from .cluster_transport import TRANSPORT_RECORDS, create_transport
 from .event_records import COMMON, EventContext

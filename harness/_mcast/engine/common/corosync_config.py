@@ -10,18 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_fields import ResolvedName
-from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS
-from multicast_harness._internal.site.cluster import (
-    KnetLink,
-    QuorumDevice,
-    QuorumOptions,
-    Transport,
-)
+from _mcast.config.cluster import KnetLink, QuorumDevice, QuorumOptions, Transport
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.corosync_fields import ResolvedName
+from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
+from _mcast.scenario.cluster_config.corosync_safety import LAB_SETTINGS
 from .host_programs import address_of
 
 _Settings = dict[str, object]

@@ -12,15 +12,15 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser, ProbeEvent
-from multicast_harness._internal.net.protocols.probes.program import Event, JoinRequest, RequestSentToAll
-from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.net.protocols.totem.program import RingLost
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site import corosync_messages as messages
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.config import corosync_messages as messages
+from _mcast.config.cluster import Transport
+from _mcast.net.protocols.probes.output_lines import OmpingParser, ProbeEvent
+from _mcast.net.protocols.probes.program import Event, JoinRequest, RequestSentToAll
+from _mcast.net.protocols.quorum.service import QuorumChanged
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.net.protocols.totem.program import RingLost
+from _mcast.net.wire.membership import Address
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..node_programs.corosync_reload import RELOAD_NOT_SENT
 from ..node_programs.fencing_software import READY
 from .daemon_messages import DaemonMessages

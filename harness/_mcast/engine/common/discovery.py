@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import random
 
-from multicast_harness._internal.net.protocols.probes.discovery import Discovery, DiscoveryConfig
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from _mcast.net.protocols.probes.discovery import Discovery, DiscoveryConfig
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.discovery import PlanDiscovery
 from .host_programs import ToolKind, address_of
 
 

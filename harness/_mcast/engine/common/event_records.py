@@ -9,9 +9,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.model import Record, ToolOutputLine, ToolStatistics
-from multicast_harness._internal.net.protocols.probes.program import Event, OutputLine, PeerStatistics
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.analysis.observations.model import Record, ToolOutputLine, ToolStatistics
+from _mcast.net.protocols.probes.program import Event, OutputLine, PeerStatistics
+from _mcast.net.wire.membership import Address
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

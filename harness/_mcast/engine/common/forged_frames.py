@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Leave, Message, Query, RecordReport, Report
-from multicast_harness._internal.net.wire.pim import Hello, hello_frame
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import Forgery
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Leave, Message, Query, RecordReport, Report
+from _mcast.net.wire.pim import Hello, hello_frame
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import Forgery
 
 
 def frame_of(forgery: Forgery, speed: float = 1.0) -> bytes:

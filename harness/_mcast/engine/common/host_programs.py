@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Protocol
 
-from multicast_harness._internal.net.protocols.probes.output_lines import ProbeEvent
-from multicast_harness._internal.net.protocols.probes.program import Event, ProbeProgram
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.types.outages import Outage, find_cluster_outages, find_outages
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.net.protocols.probes.output_lines import ProbeEvent
+from _mcast.net.protocols.probes.program import Event, ProbeProgram
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.types.outages import Outage, find_cluster_outages, find_outages
+from _mcast.plan.types.tools import PlanTool
 from .event_records import COMMON, RecordConverter
 
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from multicast_harness._internal.net.protocols.effects import Effect, MessageSeen, SnoopingTable, TableChange
-from multicast_harness._internal.net.protocols.last_hop_router import HELLO_PERIOD_S, LastHopRouter
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.plan.types.routing import Forwarding, PlanRoute, stays_on_link
+from _mcast.net.protocols.effects import Effect, MessageSeen, SnoopingTable, TableChange
+from _mcast.net.protocols.last_hop_router import HELLO_PERIOD_S, LastHopRouter
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.types.routing import Forwarding, PlanRoute, stays_on_link
 from .protocol_records import Journal
 
 MembersChanged = Callable[[str, TableChange], None]

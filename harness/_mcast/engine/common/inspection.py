@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from _mcast.plan.types.model import Cast, Plan, PlanStream
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
-    from multicast_harness._internal.analysis.observations.host_checks import HostChecked
+    from _mcast.analysis.explanation.lab_hosts.passages import Passage
+    from _mcast.analysis.observations.host_checks import HostChecked
 
 
 class HostInspector(Protocol):

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import (
+from _mcast.analysis.observations.model import (
     LOGGED_PAUSE,
     ClusterFormed,
     ClusterLink,
@@ -20,15 +20,15 @@ from multicast_harness._internal.analysis.observations.model import (
     Remark,
     ToolCrashed,
 )
-from multicast_harness._internal.net.protocols.probes.program import Event
-from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.outages import RESTART_S, find_restarts
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_fields import host_name
-from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import has_quorum_device
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.config.cluster import Transport
+from _mcast.net.protocols.probes.program import Event
+from _mcast.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.outages import RESTART_S, find_restarts
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.corosync_fields import host_name
+from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
+from _mcast.scenario.cluster_config.corosync_safety import has_quorum_device
 from ..node_programs.isolation import CLIENT_LIBRARIES
 from .corosync_config import node_files, node_name
 from .corosync_log import (
@@ -51,7 +51,7 @@ from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, addr
 
 _SCRIPT = (
     "import sys; sys.path.append(sys.argv[1]); "
-    "from multicast_harness._internal.engine.node_programs.{module} import main; "
+    "from _mcast.engine.node_programs.{module} import main; "
     "sys.exit(main(sys.argv[2:]))"
 )
 """The script that runs the daemons and a test application. Its first argument is the source root."""

@@ -13,10 +13,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random
 
-from multicast_harness._internal.net.wire import mld, probe
-from multicast_harness._internal.net.wire.ipv4 import PROTOCOL_IGMP
-from multicast_harness._internal.net.wire.ipv6 import PROTOCOL_FRAGMENT
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, without_redundant_limits
+from _mcast.net.wire import mld, probe
+from _mcast.net.wire.ipv4 import PROTOCOL_IGMP
+from _mcast.net.wire.ipv6 import PROTOCOL_FRAGMENT
+from _mcast.plan.types.impairment import FrameKind, Impairment, without_redundant_limits
 from .rate_queue import BulkFrames, RateQueue, StreamLoad
 
 _ETHERNET_HEADER = 14

@@ -6,10 +6,10 @@ import math
 import random
 from collections.abc import Mapping
 
-from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst, McFirstConfig
-from multicast_harness._internal.net.protocols.probes.output_lines import McFirstParser
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from _mcast.net.protocols.probes.output_lines import McFirstParser
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
 from .host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 
 

@@ -14,10 +14,10 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 
-from multicast_harness._internal.analysis.observations.model import Phase, Remark
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.neighbours import expected_entries, takes_unplanned_steps
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Phase, Remark
+from _mcast.errors import LabError
+from _mcast.plan.neighbours import expected_entries, takes_unplanned_steps
+from _mcast.plan.types.model import Plan
 from .base import Emit
 
 WAIT_PHASE = "wait for other labs"

@@ -6,15 +6,10 @@ import random
 from collections.abc import Mapping
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.protocols.probes.omping import (
-    Omping,
-    OmpingConfig,
-    Peer,
-    TransportMethod,
-)
-from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer, TransportMethod
+from _mcast.net.protocols.probes.output_lines import OmpingParser
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.omping import PlanOmping
 from .host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 
 _NO_ANSWERS = 1

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element, SubElement, tostring
 
-from multicast_harness._internal.plan.types.fencing import SBD_TIMEOUT_FACTOR, FencingKind, FencingPolicy
+from _mcast.plan.types.fencing import SBD_TIMEOUT_FACTOR, FencingKind, FencingPolicy
 from ..node_programs import fence_agent
 
 _DEFAULT_FENCING_TIMEOUT_S = 60

@@ -9,7 +9,7 @@ import math
 from collections import deque
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.probes.program import Effect, IncomingDatagram, ProbeProgram
+from _mcast.net.protocols.probes.program import Effect, IncomingDatagram, ProbeProgram
 from .host_programs import ScheduledProgram
 
 _DEFAULT_BUFFER = 212_992

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets.platform import is_linux
+from _mcast.net.sockets.platform import is_linux
 
 _MIN_NICE = -20
 _PRIORITY = 2

@@ -11,15 +11,15 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.outages import Outages, find_pauses
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from _mcast.errors import HostError
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.outages import Outages, find_pauses
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.discovery import PlanDiscovery
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from .corosync import COROSYNC
 from .discovery import DISCOVERY
 from .host_programs import InstalledProgram, ScheduledProgram, ToolKind, lives

@@ -11,15 +11,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.model import (
-    Membership,
-    ToolEnded,
-    ToolReplies,
-    ToolRequests,
-)
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.analysis.observations.model import Membership, ToolEnded, ToolReplies, ToolRequests
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Event,
     JoinRequest,
@@ -29,10 +24,10 @@ from multicast_harness._internal.net.protocols.probes.program import (
     RequestSent,
     RequestSentToAll,
 )
-from multicast_harness._internal.net.protocols.totem.application import MessagesRepeated
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanHost
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.net.protocols.totem.application import MessagesRepeated
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanHost
+from _mcast.plan.types.tools import PlanTool
 from .base import Emit
 from .event_records import EventContext
 from .probe_programs import KINDS

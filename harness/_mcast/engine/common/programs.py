@@ -14,14 +14,14 @@ from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
+from _mcast.errors import ExitCode, HarnessError, HostError
 from .environment import fixed_variables, variables_named_by
 from .package_folders import PackageFolder, find_package_folders
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.sockets.loop import Loop
-    from multicast_harness._internal.plan.live_steps import LiveScenario
-    from multicast_harness._internal.plan.types.model import Plan
+    from _mcast.net.sockets.loop import Loop
+    from _mcast.plan.live_steps import LiveScenario
+    from _mcast.plan.types.model import Plan
     from .inspection import HostInspector
 
 DATE_VARIABLE = "MCAST_DATE"

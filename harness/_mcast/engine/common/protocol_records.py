@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import lru_cache
 
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode, Queried, TableUpdate
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
-from multicast_harness._internal.net.wire.membership import Address, Query
+from _mcast.analysis.observations.model import Igmp, Mode, Queried, TableUpdate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
+from _mcast.net.wire.membership import Address, Query
 from .base import Emit
 
 

@@ -15,8 +15,8 @@ from collections import Counter
 from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.analysis.observations.model import QueueLoad
-from multicast_harness._internal.plan.types.impairment import Impairment, physical_link
+from _mcast.analysis.observations.model import QueueLoad
+from _mcast.plan.types.impairment import Impairment, physical_link
 
 _MIN_SCALED_FRAMES = 32
 """The number of scaled frames that a queue holds at least. TCP needs this room to keep a queue filled."""

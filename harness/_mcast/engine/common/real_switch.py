@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Self
 
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.scenario.values import parse_mac
+from _mcast.errors import ArgumentError
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.scenario.values import parse_mac
 
 
 def parse_switch_mac(text: str) -> bytes:

@@ -13,28 +13,21 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, ClassVar, Protocol, assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_report_or_leave
-from multicast_harness._internal.net.protocols.effects import (
-    Effect,
-    ForwardingMode,
-    MessageSeen,
-    Send,
-    SnoopingTable,
-    TableChange,
-)
-from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingTables
-from multicast_harness._internal.net.protocols.queued_membership import GroupQueue
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.pim import carries_pim
-from multicast_harness._internal.plan.types.model import PeerKind, PlanSwitch
+from _mcast.net.protocols.dialect import Dialect, is_report_or_leave
+from _mcast.net.protocols.effects import Effect, ForwardingMode, MessageSeen, Send, SnoopingTable, TableChange
+from _mcast.net.protocols.forwarding_rules import ForwardingTables
+from _mcast.net.protocols.queued_membership import GroupQueue
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.pim import carries_pim
+from _mcast.plan.types.model import PeerKind, PlanSwitch
 from .protocol_records import Journal
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.protocols.bridge_vlan import BridgeVlan, SharedMessage
-    from multicast_harness._internal.plan.types.filtering import ForwardingFilters
+    from _mcast.net.protocols.bridge_vlan import BridgeVlan, SharedMessage
+    from _mcast.plan.types.filtering import ForwardingFilters
 
 
 def _forwarding_filters(switch: PlanSwitch) -> ForwardingFilters | None:
@@ -44,7 +37,7 @@ def _forwarding_filters(switch: PlanSwitch) -> ForwardingFilters | None:
     """
     if not any(item.ingress and item.egress for item in switch.filters):
         return None
-    from multicast_harness._internal.plan.types.filtering import ForwardingFilters  # noqa: PLC0415  rarely needed
+    from _mcast.plan.types.filtering import ForwardingFilters  # noqa: PLC0415  rarely needed
 
     return ForwardingFilters(switch)
 
@@ -132,7 +125,7 @@ class SnoopingDriver(ABC):
         """Create the snooping state machines for one VLAN of a bridge whose VLANs share their
         querier state.
         """
-        from multicast_harness._internal.net.protocols.bridge_vlan import BridgeVlan  # noqa: PLC0415  rarely needed
+        from _mcast.net.protocols.bridge_vlan import BridgeVlan  # noqa: PLC0415  rarely needed
 
         ports = [port.name for port in switch.ports]
         tagged = [port.name for port in switch.ports if port.tagged]

@@ -9,16 +9,16 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.net.protocols.probes.output_lines import SsmpingParser
-from multicast_harness._internal.net.protocols.probes.ssmping import (
+from _mcast.net.protocols.probes.output_lines import SsmpingParser
+from _mcast.net.protocols.probes.ssmping import (
     SsmpingClient,
     SsmpingConfig,
     SsmpingServer,
     SsmpingServerConfig,
 )
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.ssmping import HOPS, PlanAsmping, SsmpingdClients
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.ssmping import HOPS, PlanAsmping, SsmpingdClients
 from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, ToolKind, address_of
 
 

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Protocol, assert_never
 
-from multicast_harness._internal.analysis.observations.model import StepExecuted
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.types.connections import AddressMove
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.model import StepExecuted
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.types.connections import AddressMove
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.live_ports import LivePort
+from _mcast.plan.types.model import (
     Action,
     ActionKind,
     End,
@@ -25,7 +25,7 @@ from multicast_harness._internal.plan.types.model import (
     PlanStream,
     PlanSwitch,
 )
-from multicast_harness._internal.plan.types.partitions import Partition
+from _mcast.plan.types.partitions import Partition
 from .base import Emit
 
 

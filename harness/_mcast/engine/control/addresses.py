@@ -14,8 +14,8 @@ import socket
 import struct
 from pathlib import Path
 
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.net.sockets.platform import require_linux
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.net.sockets.platform import require_linux
 
 _PREFIX = "mcast-lab"
 _SOCKETS = Path("/proc/self/net/unix")

@@ -12,10 +12,10 @@ from contextlib import suppress
 from datetime import datetime
 from typing import BinaryIO
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.sockets.packet import Frame, Tap
-from multicast_harness._internal.net.wire.frame_text import text
-from multicast_harness._internal.net.wire.pcap import PcapWriter
+from _mcast.errors import ExitCode
+from _mcast.net.sockets.packet import Frame, Tap
+from _mcast.net.wire.frame_text import text
+from _mcast.net.wire.pcap import PcapWriter
 
 Write = Callable[[Frame, float], None]
 """A callback that receives a frame and its timestamp, in seconds since the epoch."""

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 
-from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
-from multicast_harness._internal.name_matching import format_names, resolve_name
+from _mcast.errors import ExitCode, HarnessError, LabError
+from _mcast.name_matching import format_names, resolve_name
 from . import addresses, messages
 from .addresses import NoLabError
 from .messages import Message

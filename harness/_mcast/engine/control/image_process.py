@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.net.sockets import system_calls as kernel
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence

@@ -16,8 +16,8 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from typing import NoReturn
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.errors import HostError
+from _mcast.net.sockets import system_calls as kernel
 from .host_protection import drop_host_capabilities, restrict_booted_process
 from .image_process import ImageProcess
 from .messages import KERNEL

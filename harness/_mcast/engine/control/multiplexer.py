@@ -21,7 +21,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from .frames import ready
 
 _HEADER = struct.Struct("!IBI")

@@ -21,8 +21,8 @@ from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from typing import NoReturn
 
-from multicast_harness._internal import streams
-from multicast_harness._internal.errors import HarnessError
+from _mcast import streams
+from _mcast.errors import HarnessError
 from ..child_process import close_all_but
 from . import addresses, local_exec, messages
 from .frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready

@@ -8,7 +8,7 @@ import tarfile
 import zlib
 from pathlib import Path
 
-from multicast_harness._internal.errors import ImageError
+from _mcast.errors import ImageError
 from . import containers, limits
 from .prepared import PreparedImage
 from .workspace import Workspace, require_tools

@@ -21,9 +21,9 @@ from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from multicast_harness._internal import caches
-from multicast_harness._internal.errors import ImageError
-from multicast_harness._internal.files import write_atomically
+from _mcast import caches
+from _mcast.errors import ImageError
+from _mcast.files import write_atomically
 from ..locks import try_lock
 from . import trees
 from .prepared import PreparedImage

@@ -13,7 +13,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.errors import HostError, ImageError
+from _mcast.errors import HostError, ImageError
 from . import attributes, limits
 from .layers import read_layers
 from .prepared import PreparedImage

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from contextlib import suppress
 
-from multicast_harness._internal.errors import ImageError
+from _mcast.errors import ImageError
 from . import cache
 from .debian import mirrors
 from .workspace import ProgressCallback, Workspace

@@ -9,7 +9,7 @@ import os
 import shutil
 from pathlib import Path
 
-from multicast_harness._internal.image_sources import ImageSource
+from _mcast.image_sources import ImageSource
 from . import attributes, installation, trees
 from .prepared import PreparedImage
 from .workspace import Workspace, require_tools

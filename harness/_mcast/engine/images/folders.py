@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.errors import ImageError
+from _mcast.errors import ImageError
 from . import attributes, limits, trees
 from .prepared import PreparedImage
 from .runtime_config import CONFIG_FILE, describe_bundle

@@ -8,7 +8,7 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostError
+from _mcast.errors import HostError
 from . import attributes
 from .layers import read_layers
 from .workspace import Workspace

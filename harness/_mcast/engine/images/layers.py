@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from functools import cache
 from pathlib import Path, PurePosixPath
 
-from multicast_harness._internal.errors import ImageError
+from _mcast.errors import ImageError
 from . import trees
 from .attributes import CAPABILITIES, FileAttributes
 

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from multicast_harness._internal.errors import ImageError
+from _mcast.errors import ImageError
 from .trees import Entry
 
 SIZE_VARIABLE = "MCAST_MAX_IMAGE_MB"

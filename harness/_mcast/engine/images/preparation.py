@@ -7,9 +7,9 @@ from itertools import tee
 from pathlib import Path
 from typing import assert_never
 
-from multicast_harness._internal.errors import ImageError
-from multicast_harness._internal.image_sources import ImageSource, SourceKind
-from multicast_harness._internal.net.sockets.platform import require_linux
+from _mcast.errors import ImageError
+from _mcast.image_sources import ImageSource, SourceKind
+from _mcast.net.sockets.platform import require_linux
 from . import archives, cache, containers, debian, folders, limits, trees
 from .prepared import PreparedImage
 from .workspace import ProgressCallback, Workspace

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.errors import ImageError
+from _mcast.errors import ImageError
 from .prepared import DEFAULT_PATH, PreparedImage
 
 CONFIG_FILE = "config.json"

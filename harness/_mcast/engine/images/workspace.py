@@ -14,9 +14,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostError, ImageError
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.errors import HostError, ImageError
+from _mcast.secrets import HIDDEN
+from _mcast.terminal import replace_unprintable
 from . import limits, trees
 
 TIMEOUT_S = 1800

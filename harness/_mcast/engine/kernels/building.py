@@ -18,7 +18,7 @@ from dataclasses import astuple, dataclass
 from importlib.resources import files
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostError, LabError, write_error
+from _mcast.errors import HostError, LabError, write_error
 from . import (
     cache,
     determinism_patches,
@@ -108,7 +108,7 @@ def _numbers(text: str) -> tuple[int, ...]:
 
 
 def _read_options() -> str:
-    return files("multicast_harness._internal.engine.kernels").joinpath("options.config").read_text("ascii")
+    return files("_mcast.engine.kernels").joinpath("options.config").read_text("ascii")
 
 
 def content_digest() -> str:

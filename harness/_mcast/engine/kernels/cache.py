@@ -13,8 +13,8 @@ from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
 
-from multicast_harness._internal import caches
-from multicast_harness._internal.errors import HostError
+from _mcast import caches
+from _mcast.errors import HostError
 from .support import require_supported_host
 
 BUILD = "mcast kernel build"

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

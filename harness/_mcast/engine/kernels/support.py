@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import platform
 
-from multicast_harness._internal.errors import HostError
+from _mcast.errors import HostError
 
 _SYSTEMS = {"Darwin": "macOS"}
 _LINK_TYPES = frozenset({"bond", "bridge", "dummy", "ipvlan", "macvlan", "veth", "vlan", "vrf", "vxlan"})

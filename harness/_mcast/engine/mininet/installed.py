@@ -6,7 +6,7 @@ import sys
 from importlib.util import find_spec
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostError
+from _mcast.errors import HostError
 from ..netns.switches.vswitchd import find
 
 PROGRAMS = {

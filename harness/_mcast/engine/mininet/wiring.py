@@ -16,7 +16,7 @@ from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostRefusedError, LabError
+from _mcast.errors import HostRefusedError, LabError
 from ..netns.links.cabling import RELAY, LinkEndpoint
 from ..netns.links.descriptor_fabric import DescriptorFabric
 from ..netns.links.relayed_links import RelayedLinks

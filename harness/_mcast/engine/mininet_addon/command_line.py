@@ -8,9 +8,9 @@ from tempfile import TemporaryDirectory
 
 import yaml
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
 
 
 def plan_of(**written: object) -> Plan:

@@ -1,6 +1,6 @@
 """The control process of a switch in plain Mininet.
 
-Usage: ``python -m multicast_harness._internal.engine.mininet_addon.control SETTINGS``, where SETTINGS is JSON
+Usage: ``python -m _mcast.engine.mininet_addon.control SETTINGS``, where SETTINGS is JSON
 for ``single_switch_plan``.
 
 The process runs in the switch's network namespace, which contains the ports. It creates the bridge and drives
@@ -18,21 +18,21 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.model import Mode, Record, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import change
-from multicast_harness._internal.engine.mininet_addon.command_line import plan_of
-from multicast_harness._internal.engine.netns.links.descriptor_fabric import DescriptorFabric
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE, HostSpec, LinkSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.linux import link_states, messages
-from multicast_harness._internal.engine.netns.linux.link_states import OperState
-from multicast_harness._internal.engine.netns.linux.namespaces import current_namespace, quiet_namespace
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Mode, Record, TableUpdate
+from _mcast.analysis.observations.phrases import change
+from _mcast.engine.mininet_addon.command_line import plan_of
+from _mcast.engine.netns.links.descriptor_fabric import DescriptorFabric
+from _mcast.engine.netns.links.wiring import BRIDGE, HostSpec, LinkSpec, SwitchSpec
+from _mcast.engine.netns.linux import link_states, messages
+from _mcast.engine.netns.linux.link_states import OperState
+from _mcast.engine.netns.linux.namespaces import current_namespace, quiet_namespace
+from _mcast.engine.netns.linux.netlink import NetlinkSocket
+from _mcast.engine.netns.linux.sockets import INTERFACE_INDEX
+from _mcast.engine.netns.network.devices import Devices
+from _mcast.engine.netns.recording.clock import Clock
+from _mcast.errors import HarnessError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import Plan
 
 _POLL_INTERVAL_S = 0.05
 

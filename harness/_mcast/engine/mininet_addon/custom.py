@@ -10,9 +10,9 @@ import sys
 
 from mininet import node as _node
 
-from multicast_harness._internal.engine.mininet_addon import reachability as _hearing
-from multicast_harness._internal.engine.mininet_addon import switches as _switches
-from multicast_harness._internal.engine.mininet_addon import topologies as _topologies
+from _mcast.engine.mininet_addon import reachability as _hearing
+from _mcast.engine.mininet_addon import switches as _switches
+from _mcast.engine.mininet_addon import topologies as _topologies
 
 switches = _switches.CLASSES
 topos = _topologies.BUILDERS

@@ -17,8 +17,8 @@ from typing import Any
 from mininet.log import error
 from mininet.node import Switch
 
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import DataPlane
 from ..netns.linux.namespaces import inside
 from ..netns.linux.offload import compute_checksums
 
@@ -76,7 +76,7 @@ class SnoopingSwitch(Switch):  # type: ignore[misc]  # Mininet is untyped
                 sys.executable,
                 "-P",
                 "-m",
-                "multicast_harness._internal.engine.mininet_addon.control",
+                "_mcast.engine.mininet_addon.control",
                 json.dumps(switch),
             ],
             stdin=subprocess.PIPE,

@@ -9,8 +9,8 @@ from functools import partial
 import yaml
 from mininet.topo import Topo
 
+from _mcast.scenario.topology import SUFFIX
 from multicast_harness import shipped
-from multicast_harness._internal.scenario.topology import SUFFIX
 from .command_line import plan_of
 
 Value = str | int | float

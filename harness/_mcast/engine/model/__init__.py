@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import LabError
+from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
 
 

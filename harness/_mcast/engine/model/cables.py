@@ -12,10 +12,10 @@ from functools import partial
 from random import Random
 from typing import Protocol
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, UDP, Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, UDP, Packet
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from ..common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
 from ..common.rate_queue import RateQueues, StreamLoad
 from .event_queue import EventQueue, Receive

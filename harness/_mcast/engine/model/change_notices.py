@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.probes.program import Endpoint, NetworkChanged
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from _mcast.net.protocols.probes.program import Endpoint, NetworkChanged
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from .cables import LinkEnd
 from .event_queue import EventQueue
 from .flows import Flows

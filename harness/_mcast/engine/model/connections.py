@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction
-from multicast_harness._internal.net.protocols.probes.program import Endpoint
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction
+from _mcast.net.protocols.probes.program import Endpoint
 
 
 @dataclass(slots=True)

@@ -7,18 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.filtering import (
-    LinkFilter,
-    PartitionFilter,
-    link_filters,
-    partition_filters,
-)
-from multicast_harness._internal.plan.types.model import End, Plan
-from multicast_harness._internal.plan.types.partitions import Partition
+from _mcast.net.protocols.firewall.frames import packet_from_frame
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.filtering import LinkFilter, PartitionFilter, link_filters, partition_filters
+from _mcast.plan.types.model import End, Plan
+from _mcast.plan.types.partitions import Partition
 from .cables import DatagramType, LinkEnd
 
 _SOURCE_MAC = slice(6, 12)

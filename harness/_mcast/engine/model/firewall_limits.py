@@ -6,18 +6,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    INTERFACE,
-    LOOPBACK,
-    Direction,
-    OwnAddress,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import MAX_RULES, TooManyRulesError
-from multicast_harness._internal.plan.types.model import FirewallCommand, Plan, PlanHost
+from _mcast.errors import Problem, ScenarioError
+from _mcast.net.protocols.firewall.host import HostFirewall, problems
+from _mcast.net.protocols.firewall.loading import load_ruleset
+from _mcast.net.protocols.firewall.packet import INTERFACE, LOOPBACK, Direction, OwnAddress, Packet
+from _mcast.net.protocols.firewall.rules import MAX_RULES, TooManyRulesError
+from _mcast.plan.types.model import FirewallCommand, Plan, PlanHost
 
 
 def ip_versions(plan: Plan) -> tuple[int, ...]:

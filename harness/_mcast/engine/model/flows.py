@@ -15,14 +15,14 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import Arrived, Sent
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
-from multicast_harness._internal.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
-from multicast_harness._internal.plan.workloads.send_times import SendTimes
+from _mcast.analysis.observations.model import Arrived, Sent
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.fragments import packet_sizes
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.impairment import FrameKind, kinds_of
+from _mcast.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
+from _mcast.plan.workloads.send_times import SendTimes
 from ..common.base import Emit
 from .cables import DatagramType, LinkEnd, StreamDatagram
 from .event_queue import EventQueue

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.link_aggregation import datagram_headers
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.net.protocols.link_aggregation import datagram_headers
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import PlanHost
 from .cables import Datagram, DatagramType
 
 _BROADCAST_MAC = b"\xff" * 6

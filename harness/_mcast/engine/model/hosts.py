@@ -16,37 +16,19 @@ from functools import partial
 from ipaddress import IPv4Address
 from random import Random
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, solicited_node
-from multicast_harness._internal.net.protocols.dialect import read as read_frame
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    Effect,
-    FilterMode,
-    Send,
-    SourceFilter,
-)
-from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame, udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    LOOPBACK,
-    ConntrackState,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
-from multicast_harness._internal.net.protocols.last_hop_router import LastHopRouter
-from multicast_harness._internal.net.wire.ethernet import is_addressed_to
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Query
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import (
-    Cast,
-    Forgery,
-    PeerKind,
-    Plan,
-    PlanHost,
-    PlanStream,
-)
+from _mcast.net.protocols.dialect import Dialect, solicited_node
+from _mcast.net.protocols.dialect import read as read_frame
+from _mcast.net.protocols.effects import ANY_SOURCE, Effect, FilterMode, Send, SourceFilter
+from _mcast.net.protocols.firewall.frames import packet_from_frame, udp_packet
+from _mcast.net.protocols.firewall.packet import LOOPBACK, ConntrackState, Direction, Packet
+from _mcast.net.protocols.host import NO_SOURCE, MembershipHost
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.interface_state import InterfaceFilters
+from _mcast.net.protocols.last_hop_router import LastHopRouter
+from _mcast.net.wire.ethernet import is_addressed_to
+from _mcast.net.wire.membership import Address, ControlFrame, Query
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import Cast, Forgery, PeerKind, Plan, PlanHost, PlanStream
 from ..common.forged_frames import frame_of
 from ..common.host_queriers import MembersChanged, QuerierRole
 from ..common.protocol_records import Journal

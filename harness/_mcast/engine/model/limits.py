@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK
-from multicast_harness._internal.plan.types.model import ActionKind, FirewallCommand, Plan, PlanHost
+from _mcast.name_matching import format_names
+from _mcast.net.protocols.firewall.packet import LOOPBACK
+from _mcast.plan.types.model import ActionKind, FirewallCommand, Plan, PlanHost
 
 
 def refusals(plan: Plan) -> tuple[str, ...]:
@@ -128,7 +128,7 @@ def _firewalls(plan: Plan) -> Iterator[str]:
 def _sends_token_to_itself(plan: Plan, host: str) -> bool:
     if not plan.tools:
         return False
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     clusters = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
     return any(host in cluster.hosts and cluster.on(host).transmits_own_token for cluster in clusters)

@@ -12,25 +12,17 @@ from functools import cached_property, partial
 from random import Random
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.model import Membership
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import TableChange
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.model import (
-    Action,
-    End,
-    Forgery,
-    ImpairedEnd,
-    Plan,
-    PlanStream,
-    PlanSwitch,
-)
-from multicast_harness._internal.plan.types.partitions import Partition
-from multicast_harness._internal.plan.types.routing import Routing, proxy_upstreams
+from _mcast.analysis.observations.model import Membership
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import TableChange
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.topology.next_hops import NextHops, Routes
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.live_ports import LivePort
+from _mcast.plan.types.model import Action, End, Forgery, ImpairedEnd, Plan, PlanStream, PlanSwitch
+from _mcast.plan.types.partitions import Partition
+from _mcast.plan.types.routing import Routing, proxy_upstreams
 from ..common.base import Emit
 from ..common.protocol_records import Journal
 from ..common.rate_queue import RateQueues
@@ -316,7 +308,7 @@ class Network:
                 self._joined.discard((name, stream.number))
                 self.join(name, stream)
         if name in self.flows.paths.firewalls:
-            from multicast_harness._internal.plan.router_rules import commands_at  # noqa: PLC0415  see _load_rules
+            from _mcast.plan.router_rules import commands_at  # noqa: PLC0415  see _load_rules
 
             self._load_rules(name, commands_at(self._plan, name, 0.0))
 

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
-from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
-from multicast_harness._internal.plan.types.routing import Routing
+from _mcast.plan.topology.next_hops import NextHops, Routes
+from _mcast.plan.types.impairment import FrameKind, kinds_of
+from _mcast.plan.types.routing import Routing
 from .cables import DatagramType, LinkEnd
 from .hosts import SimulatedHost
 from .switches import SimulatedSwitch

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.net.protocols.probes.program import (
     Effect,
     Event,
     IncomingDatagram,
@@ -19,7 +19,7 @@ from multicast_harness._internal.net.protocols.probes.program import (
     ProbeProgram,
     Transmit,
 )
-from multicast_harness._internal.net.sockets.driver import Listener
+from _mcast.net.sockets.driver import Listener
 from .event_queue import Alarm, EventQueue
 from .udp import Udp
 

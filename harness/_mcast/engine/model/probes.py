@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
-from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProbeExited
-from multicast_harness._internal.net.protocols.totem.program import DOWNCHECK_S, FATAL_ERROR, ClusterProgram
-from multicast_harness._internal.plan.neighbours import may_change_addresses
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
+from _mcast.net.protocols.totem.program import DOWNCHECK_S, FATAL_ERROR, ClusterProgram
+from _mcast.plan.neighbours import may_change_addresses
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..common.base import Emit
 from ..common.corosync_log import StartFailed
 from ..common.host_programs import KILLED, ProgramRole, ScheduledProgram

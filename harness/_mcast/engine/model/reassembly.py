@@ -10,8 +10,8 @@ from collections import Counter
 from collections.abc import Callable
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import ReassemblyState
-from multicast_harness._internal.net.protocols.fragments import (
+from _mcast.analysis.observations.model import ReassemblyState
+from _mcast.net.protocols.fragments import (
     QUEUE_BYTES,
     REASSEMBLY_LIMIT_BYTES,
     REASSEMBLY_TIMEOUT_S,

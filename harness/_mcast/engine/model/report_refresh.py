@@ -13,7 +13,7 @@ existing entries.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.frame_classification import Renewal
+from _mcast.net.protocols.frame_classification import Renewal
 from .cables import LinkEnd
 from .event_queue import EventQueue
 from .switches import SimulatedSwitch

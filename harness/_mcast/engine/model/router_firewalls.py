@@ -5,17 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.plan.router_rules import (
-    RouterFirewall,
-    command_histories,
-    has_only_rules,
-)
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost
+from _mcast.errors import Problem, ScenarioError
+from _mcast.net.protocols.firewall.frames import udp_packet
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.plan.router_rules import RouterFirewall, command_histories, has_only_rules
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.model import PeerKind, Plan, PlanHost
 from .cables import DatagramType
 
 

@@ -16,11 +16,11 @@ from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.model import Phase, Remark
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.plan.settings.hosts import (
+from _mcast.analysis.observations.model import Phase, Remark
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.plan.settings.hosts import (
     LearningCertainty,
     count_initial_groups,
     igmp_querier,
@@ -28,9 +28,9 @@ from multicast_harness._internal.plan.settings.hosts import (
     longest_response_s,
     sort_by_querier_address,
 )
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
+from _mcast.scenario.profiles import DataPlane
 from ..common.base import Emit
 from ..common.timeline import Timeline
 from .event_queue import EventQueue

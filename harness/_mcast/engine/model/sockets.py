@@ -11,16 +11,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction
+from _mcast.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     JoinRequest,
     LeaveRequest,
     SocketSpec,
 )
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from .cables import DatagramType
 from .event_queue import Departure
 from .hosts import SimulatedHost

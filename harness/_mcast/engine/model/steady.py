@@ -10,10 +10,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.totem.program import ClusterProgram
-from multicast_harness._internal.net.protocols.totem.skipping import SteadyCluster
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from _mcast.net.protocols.totem.program import ClusterProgram
+from _mcast.net.protocols.totem.skipping import SteadyCluster
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from .cables import LinkEnd
 from .event_queue import Alarm, EventQueue
 from .flows import Flows

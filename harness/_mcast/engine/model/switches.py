@@ -11,15 +11,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_general_query
-from multicast_harness._internal.net.protocols.effects import Send, TableChange
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import Lookup
-from multicast_harness._internal.net.protocols.storm_control import PortLimit, TokenBucket
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.pim import ALL_PIM_ROUTERS_V4, ALL_PIM_ROUTERS_V6, carries_pim
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.net.protocols.dialect import Dialect, is_general_query
+from _mcast.net.protocols.effects import Send, TableChange
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import Lookup
+from _mcast.net.protocols.storm_control import PortLimit, TokenBucket
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.pim import ALL_PIM_ROUTERS_V4, ALL_PIM_ROUTERS_V6, carries_pim
+from _mcast.plan.types.impairment import FrameKind
+from _mcast.plan.types.model import PlanSwitch
 from ..common.protocol_records import Journal
 from ..common.snooping_driver import ProtocolPlane, SnoopingDriver
 from .cables import Datagram, DatagramType, LinkEnd, ReceiverGroup

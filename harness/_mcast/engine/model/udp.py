@@ -13,19 +13,13 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from itertools import count, cycle
 
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMP,
-    ICMPV6,
-    ConntrackState,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.net.protocols.probes.program import Endpoint, SocketSpec
-from multicast_harness._internal.net.wire import probe
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
-from multicast_harness._internal.plan.types.model import Cast, Plan
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, ConntrackState, Direction, Packet
+from _mcast.net.protocols.fragments import packet_sizes
+from _mcast.net.protocols.probes.program import Endpoint, SocketSpec
+from _mcast.net.wire import probe
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.impairment import FrameKind, kinds_of
+from _mcast.plan.types.model import Cast, Plan
 from .cables import Datagram, DatagramType, StreamDatagram
 from .change_notices import ChangeNotices
 from .connections import Connections

@@ -11,14 +11,14 @@ from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address
 from random import Random
 
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Effect, Send
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
-from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
-from multicast_harness._internal.plan.types.overlays import HEADERS
+from _mcast.net.protocols.effects import ANY_SOURCE, Effect, Send
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.impairment import FrameKind, kinds_of
+from _mcast.plan.types.model import PlanSwitch, PlanVxlan
+from _mcast.plan.types.overlays import HEADERS
 from ..common.protocol_records import Journal
 from .cables import Datagram, DatagramType, LinkEnd
 from .event_queue import EventQueue

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Remark
+from _mcast.errors import HostError
+from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
 
 if TYPE_CHECKING:

@@ -17,11 +17,11 @@ from importlib import import_module
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, Phase
-from multicast_harness._internal.errors import HarnessError, LabError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import Action, Plan
-from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
+from _mcast.analysis.observations.model import HostDisturbance, Phase
+from _mcast.errors import HarnessError, LabError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import Action, Plan
+from _mcast.plan.workloads.real_programs import runs_real_programs
 from ..common.base import Emit, Options, PersistentLabSettings
 from ..common.priority import raised_priority
 from ..common.timeline import Timeline
@@ -171,9 +171,9 @@ class Lab:
         Raises LabError or HostError. Anything already built remains until ``close`` is called.
         """
         if self._options.keep is not None:  # this import is too slow to do while the lab is running
-            import_module("multicast_harness._internal.engine.netns.persistent.daemon")
+            import_module("_mcast.engine.netns.persistent.daemon")
         if self._options.controller is not None:
-            import_module("multicast_harness._internal.engine.netns.persistent.lockstep")
+            import_module("_mcast.engine.netns.persistent.lockstep")
         self._phase("build")
         self._stack.callback(self._devices.close)
         self._devices.build()

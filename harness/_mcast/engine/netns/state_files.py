@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 
-from multicast_harness._internal.errors import write_error
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import write_error
+from _mcast.plan.types.model import Plan
 from ..common.base import Options
 from ..common.inspection import inspected_hosts, state_file
 

@@ -31,13 +31,9 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from multicast_harness._internal.engine.node_programs import fence_agent, isolation
-from multicast_harness._internal.engine.node_programs.corosync_reload import Commands
-from multicast_harness._internal.engine.node_programs.fencing_software import (
-    ClusterState,
-    FencingSoftware,
-    print_line,
-)
+from _mcast.engine.node_programs import fence_agent, isolation
+from _mcast.engine.node_programs.corosync_reload import Commands
+from _mcast.engine.node_programs.fencing_software import ClusterState, FencingSoftware, print_line
 
 _GROUP = b"harness"
 _OK, _DISPATCH_ALL, _AGREED = 1, 2, 2
@@ -527,11 +523,11 @@ def _prepare_node(settings: Settings) -> None:
 def _load_fencing(settings: Settings) -> Callable[[], FencingSoftware | None]:
     """Import the node's fencing software, and return the function that creates it."""
     if settings.pacemaker is not None:
-        from multicast_harness._internal.engine.node_programs import pacemaker  # noqa: PLC0415  rarely needed
+        from _mcast.engine.node_programs import pacemaker  # noqa: PLC0415  rarely needed
 
         return partial(pacemaker.Pacemaker, pacemaker.PacemakerSettings(**settings.pacemaker))
     if settings.proxmox is not None:
-        from multicast_harness._internal.engine.node_programs import proxmox_watchdog  # noqa: PLC0415  rarely needed
+        from _mcast.engine.node_programs import proxmox_watchdog  # noqa: PLC0415  rarely needed
 
         return partial(proxmox_watchdog.ProxmoxWatchdog, proxmox_watchdog.ProxmoxSettings(**settings.proxmox))
     return lambda: None

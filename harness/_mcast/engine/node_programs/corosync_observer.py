@@ -11,13 +11,9 @@ import os
 import select
 import signal
 
-from multicast_harness._internal.engine.node_programs import isolation
-from multicast_harness._internal.engine.node_programs.corosync_node import (
-    Application,
-    QuorumMonitor,
-    Settings,
-)
-from multicast_harness._internal.engine.node_programs.fencing_software import print_line
+from _mcast.engine.node_programs import isolation
+from _mcast.engine.node_programs.corosync_node import Application, QuorumMonitor, Settings
+from _mcast.engine.node_programs.fencing_software import print_line
 
 _CONNECT_INTERVAL_S = 0.25
 

@@ -12,8 +12,8 @@ import subprocess
 import sys
 from collections.abc import Callable
 
-from multicast_harness._internal.engine.node_programs.fencing_software import print_line
-from multicast_harness._internal.engine.node_programs.isolation import end_with_parent
+from _mcast.engine.node_programs.fencing_software import print_line
+from _mcast.engine.node_programs.isolation import end_with_parent
 
 RELOAD_NOT_SENT = "corosync-cfgtool: "
 """The start of the line that a node prints if its reload request did not reach corosync."""

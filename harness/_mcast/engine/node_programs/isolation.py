@@ -9,7 +9,7 @@ import signal
 import sys
 from pathlib import Path
 
-from multicast_harness._internal.engine.node_programs import fence_agent
+from _mcast.engine.node_programs import fence_agent
 
 AGENT_FOLDER = Path("/usr/sbin")
 """The only folder in which Pacemaker looks for fence agents."""

@@ -13,12 +13,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.node_programs import fence_agent, isolation
-from multicast_harness._internal.engine.node_programs.fencing_software import (
-    READY,
-    ClusterState,
-    print_line,
-)
+from _mcast.engine.node_programs import fence_agent, isolation
+from _mcast.engine.node_programs.fencing_software import READY, ClusterState, print_line
 
 _STATE = Path("/var/lib/pacemaker")
 _STATE_FOLDERS = ("cib", "cores", "pengine", "blackbox")

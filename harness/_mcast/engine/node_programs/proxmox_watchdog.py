@@ -14,8 +14,8 @@ import struct
 import time
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.node_programs.fencing_software import READY, ClusterState, print_line
-from multicast_harness._internal.engine.node_programs.isolation import WATCHDOG, is_virtual_time
+from _mcast.engine.node_programs.fencing_software import READY, ClusterState, print_line
+from _mcast.engine.node_programs.isolation import WATCHDOG, is_virtual_time
 
 _WDIOC_SETTIMEOUT = 0xC0045706
 _WDIOC_GETTIMEOUT = 0x80045707

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.files import write_atomically
+from _mcast.files import write_atomically
 from .outcome import Outcome
 
 ATTEMPTS = "attempts.txt"

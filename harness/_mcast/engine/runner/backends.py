@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from importlib import import_module
 
-from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.net.sockets.platform import is_linux, require_linux
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HarnessError, HostError
+from _mcast.net.sockets.platform import is_linux, require_linux
+from _mcast.plan.types.model import Plan
 from ..common.base import Backend, Emit, Options
 from ..kernels.support import is_supported_host
 from ..long_lived import long_lived_objects
@@ -28,10 +28,10 @@ VIRTUAL = "virtual"
 A kernel version may be appended after a colon, as in ``virtual:6.12``.
 """
 _FACTORIES: dict[str, str | Factory] = {
-    MODEL: "multicast_harness._internal.engine.model:ModelBackend",
-    "netns": "multicast_harness._internal.engine.netns:NetnsBackend",
-    "mininet": "multicast_harness._internal.engine.mininet:MininetBackend",
-    VIRTUAL: "multicast_harness._internal.engine.virtual:VirtualBackend",
+    MODEL: "_mcast.engine.model:ModelBackend",
+    "netns": "_mcast.engine.netns:NetnsBackend",
+    "mininet": "_mcast.engine.mininet:MininetBackend",
+    VIRTUAL: "_mcast.engine.virtual:VirtualBackend",
 }
 _LINUX_ONLY = frozenset({"netns", "mininet", VIRTUAL})
 
@@ -41,9 +41,9 @@ _VIRTUAL_ADVICE = re.compile(
 )
 
 _PRELOADED_MODULES: dict[str, str] = {
-    "netns": "multicast_harness._internal.engine.netns.lab",
-    "mininet": "multicast_harness._internal.engine.netns.lab",
-    MODEL: "multicast_harness._internal.engine.model.simulation",
+    "netns": "_mcast.engine.netns.lab",
+    "mininet": "_mcast.engine.netns.lab",
+    MODEL: "_mcast.engine.model.simulation",
 }
 """Maps each backend to a module that its runs need and that is slow to import.
 
@@ -183,7 +183,7 @@ def preload(name: str, *, with_tools: bool = True) -> None:
         with long_lived_objects():
             import_module(_PRELOADED_MODULES[name])
             if with_tools and name != MODEL:
-                import_module("multicast_harness._internal.engine.netns.workloads.probes")
+                import_module("_mcast.engine.netns.workloads.probes")
     gc.enable()
 
 

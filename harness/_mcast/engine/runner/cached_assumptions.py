@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.plan.types.conditional import without_folder
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.assumptions import Assumption
+from _mcast.plan.types.conditional import without_folder
+from _mcast.plan.types.model import Plan
 from .predict import Prediction
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.source import closest
+from _mcast.errors import ArgumentError
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.source import closest
 
 
 def parse_port(text: str) -> tuple[str, str]:

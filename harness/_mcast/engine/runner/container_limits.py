@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from itertools import product
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.types.model import Plan
 from ..images.prepared import PreparedImage
 
 _INIT_SYSTEMS = frozenset({"init", "systemd"})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import signal
 
-from multicast_harness._internal.net.sockets.system_calls import set_parent_death_signal
+from _mcast.net.sockets.system_calls import set_parent_death_signal
 
 
 def outlive_parent() -> None:

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.errors import HarnessError, LabError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.record import read
+from _mcast.errors import HarnessError, LabError
+from _mcast.plan.types.model import Plan
 from ..common.inspection import HostInspector
 from .backends import create
 from .events import Event, Finished, Listener, PhaseEntered, ignore

@@ -13,15 +13,9 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.errors import (
-    FOLDER_OPTION,
-    Problem,
-    ScenarioError,
-    WriteError,
-    write_error,
-)
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.file_names import RUN_COPY
+from _mcast.errors import FOLDER_OPTION, Problem, ScenarioError, WriteError, write_error
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.file_names import RUN_COPY
 from ..locks import try_lock
 from . import plan_file
 from .paths import relative_path

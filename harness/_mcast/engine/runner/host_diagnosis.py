@@ -9,11 +9,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from pathlib import Path
 
-from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
-from multicast_harness._internal.analysis.explanation.programs.losses import unexplained_flow_passages
-from multicast_harness._internal.analysis.explanation.trace import unexplained_passages
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.host_checks import HostChecked
+from _mcast.analysis.explanation.lab_hosts.passages import Passage
+from _mcast.analysis.explanation.programs.losses import unexplained_flow_passages
+from _mcast.analysis.explanation.trace import unexplained_passages
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.host_checks import HostChecked
 from ..common.inspection import HostInspector, inspected_hosts, inspected_streams, state_file
 
 

@@ -8,16 +8,16 @@ from dataclasses import replace
 from itertools import product
 from pathlib import Path, PurePosixPath
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.image_sources import SourceKind
-from multicast_harness._internal.plan.types.booting import SYSTEMD
-from multicast_harness._internal.plan.types.images import PlanImage
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.programs import PlanProgram
-from multicast_harness._internal.plan.workloads.images import ownership_assumptions
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import Problem, ScenarioError
+from _mcast.image_sources import SourceKind
+from _mcast.plan.types.booting import SYSTEMD
+from _mcast.plan.types.images import PlanImage
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.programs import PlanProgram
+from _mcast.plan.workloads.images import ownership_assumptions
+from _mcast.plan.workloads.real_programs import installed_clusters
 from ..common.base import Backend
 from ..images import attributes, trees
 from ..images.prepared import PreparedImage

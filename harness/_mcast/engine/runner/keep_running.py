@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.scenario.loader import load
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.file_names import scenario_stem
+from _mcast.scenario.loader import load
 from ..common.base import PersistentLabSettings
 from ..control import addresses
 from .detach import outlive_parent

@@ -12,12 +12,12 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from ..child_process import call_in_child
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.observations.history import History
-    from multicast_harness._internal.analysis.observations.program_records import ProgramStarted
+    from _mcast.analysis.observations.history import History
+    from _mcast.analysis.observations.program_records import ProgramStarted
 
 _MRT_INIT = 200
 _USE_VIRTUAL = "or use --backend virtual"
@@ -101,7 +101,7 @@ def try_features(features: Sequence[KernelFeature]) -> Iterator[tuple[KernelFeat
 
     The caller must be an isolated child process, with which the network namespace of the attempts vanishes.
     """
-    from multicast_harness._internal.site.linux_commands import parse_command  # noqa: PLC0415
+    from _mcast.config.linux_commands import parse_command  # noqa: PLC0415
     from ..netns.hosts.commands import find_tool, run_commands  # noqa: PLC0415  only the child loads the backend
     from ..netns.linux.error_hints import hint_for_errno  # noqa: PLC0415
     from ..netns.linux.namespaces import create_namespace, inside  # noqa: PLC0415
@@ -162,7 +162,7 @@ def _find_user(history: History, feature: KernelFeature) -> ProgramStarted | Non
 
 
 def _has_routable_group(history: History) -> bool:
-    from multicast_harness._internal.plan.types.routing import stays_on_link  # noqa: PLC0415  doctor needs no plan
+    from _mcast.plan.types.routing import stays_on_link  # noqa: PLC0415  doctor needs no plan
     from ..common.inspection import inspected_streams  # noqa: PLC0415
 
     groups = [stream.group for stream in inspected_streams(history.plan)]

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.source import duration
-from multicast_harness._internal.scenario.values import split_vlan
+from _mcast.errors import Problem, ScenarioError
+from _mcast.plan.types.model import Plan
+from _mcast.scenario import source
+from _mcast.scenario.source import duration
+from _mcast.scenario.values import split_vlan
 from ..common.base import Backend, UnsupportedSetting
 from .backends import DEFAULT
 

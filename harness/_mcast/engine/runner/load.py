@@ -9,9 +9,9 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness._internal.net.sockets import platform
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Cast, Plan
+from _mcast.net.sockets import platform
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import Cast, Plan
 from ..common.priority import can_raise_priority
 
 LABS_PER_CORE = 12
@@ -98,7 +98,7 @@ def limit_speed(plan: Plan) -> tuple[Plan, tuple[str, ...]]:
     """Return the plan at a speed that a lab can sustain, and a remark if the speed was lowered."""
     if not plan.tools:
         return plan, ()
-    from multicast_harness._internal.plan.workloads.cluster_pace import sustainable_speed  # noqa: PLC0415  loads the cluster types
+    from _mcast.plan.workloads.cluster_pace import sustainable_speed  # noqa: PLC0415  loads the cluster types
 
     speed = sustainable_speed(plan)
     if speed == plan.speed:

@@ -11,10 +11,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.errors import HarnessError, LabError
-from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Record
+from _mcast.errors import HarnessError, LabError
+from _mcast.net.sockets.system_calls import memfd_create
+from _mcast.plan.types.model import Plan
 from ..common.base import Backend, Emit, Options
 from ..common.processor_watch import ProcessorWatch
 from ..common.programs import Advance, Call, Finish, LabConnection, Reply, Request
@@ -25,7 +25,7 @@ from .pool import grace_period_s
 from .workers import Worker, check_host
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.sockets.loop import Loop
+    from _mcast.net.sockets.loop import Loop
 
 _HEADER = struct.Struct("!I")
 _TEARDOWN_LIMIT_S = 20.0

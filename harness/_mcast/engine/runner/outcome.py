@@ -11,18 +11,18 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.model import result_assumptions
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.verdict import decide
-from multicast_harness._internal.verdict.acceptance import Acceptance, unaccepted, used_entries
+from _mcast.analysis.verdicts.judge import Status, Verdict
+from _mcast.analysis.verdicts.model import result_assumptions
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.plan.types.model import Plan
+from _mcast.verdict import decide
+from _mcast.verdict.acceptance import Acceptance, unaccepted, used_entries
 from .program_checks import ALLOW_OPTION
 from .review.model import Review
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.comparison.model import Comparison
+    from _mcast.analysis.comparison.model import Comparison
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

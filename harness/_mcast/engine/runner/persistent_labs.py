@@ -9,12 +9,12 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.analysis.observations.model import Phase, Record
-from multicast_harness._internal.errors import HarnessError, LabError
-from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.boots import BootError
+from _mcast.analysis.observations.model import Phase, Record
+from _mcast.errors import HarnessError, LabError
+from _mcast.net.sockets.system_calls import memfd_create
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.types.model import Plan
 from ..common.base import Backend, Options, PersistentLabSettings
 from ..control import addresses
 from . import backends

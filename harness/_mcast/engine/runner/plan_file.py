@@ -17,10 +17,10 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.plan.serialize.keys import from_keys, to_keys
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.errors import Problem, ScenarioError
+from _mcast.plan.serialize.keys import from_keys, to_keys
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.tools import PlanTool
 
 _TEXT_TYPES: dict[str, Any] = {
     "IPv4Address": IPv4Address,
@@ -111,7 +111,7 @@ def _decode(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
     if value["is"] == _COMMON_TOOL_CLASS:
-        from multicast_harness._internal.plan.serialize.tool_keys import to_specific_tool_record  # noqa: PLC0415  rarely needed
+        from _mcast.plan.serialize.tool_keys import to_specific_tool_record  # noqa: PLC0415  rarely needed
 
         value = to_specific_tool_record(value)
     kind: str = value["is"]
@@ -127,7 +127,7 @@ def _decode(value: Any) -> Any:
 
 def classes() -> dict[str, type]:
     """Return every dataclass and enum that a Plan can contain, by name. The first call takes about 20 ms."""
-    from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES  # noqa: PLC0415  writing a plan needs no registry
+    from _mcast.plan.workloads.tool_kinds import PLAN_CLASSES  # noqa: PLC0415  writing a plan needs no registry
 
     return _classes(*PLAN_CLASSES.values())
 

@@ -13,12 +13,12 @@ import time
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.errors import HarnessError, HostError, LabError
-from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
-from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
+from _mcast.errors import HarnessError, HostError, LabError
+from _mcast.net.sockets.system_calls import memfd_create
+from _mcast.net.sockets.termination_signals import signals_blocked
+from _mcast.plan.types.booting import BOOT_LIMIT_S
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.real_programs import runs_real_programs
 from ..common import neighbour_table
 from ..common.priority import can_raise_priority
 from ..common.processor_watch import ProcessorWatch

@@ -11,9 +11,9 @@ import time
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Record
+from _mcast.errors import HarnessError
+from _mcast.plan.types.model import Plan
 from ..common.base import Options
 from ..model import ModelBackend
 from .backends import MODEL, create

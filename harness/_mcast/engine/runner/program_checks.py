@@ -6,10 +6,10 @@ import os
 import shutil
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.plan.types.images import PlanImage
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.programs import PlanProgram
+from _mcast.errors import Problem, ScenarioError
+from _mcast.plan.types.images import PlanImage
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.programs import PlanProgram
 
 ALLOW_OPTION = "--allow-programs"
 

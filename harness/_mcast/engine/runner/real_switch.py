@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.plan.real_switch import stated_settings, with_real_switch
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
+from _mcast.errors import ArgumentError
+from _mcast.plan.real_switch import stated_settings, with_real_switch
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 from ..netns.external.survey import CONVERGENCE_S, LISTEN_S
 from .backends import DEFAULT
 from .request import RunRequest

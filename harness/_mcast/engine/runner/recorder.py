@@ -17,25 +17,18 @@ from pathlib import Path
 from typing import Protocol
 
 import multicast_harness
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    Ended,
-    HostDisturbance,
-    Phase,
-    Record,
-    Remark,
-    Started,
-)
-from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
-from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
-from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict, judge_history, overall
-from multicast_harness._internal.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
-from multicast_harness._internal.errors import HarnessError, HostError, LabError
-from multicast_harness._internal.plan.neighbours import resolves_neighbours
-from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
-from multicast_harness._internal.scenario.source.duration import format_elapsed
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Ended, HostDisturbance, Phase, Record, Remark, Started
+from _mcast.analysis.verdicts.crashes import describe_crashes
+from _mcast.analysis.verdicts.host_load import describe_aborts
+from _mcast.analysis.verdicts.judge import Status, Verdict, judge_history, overall
+from _mcast.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
+from _mcast.errors import HarnessError, HostError, LabError
+from _mcast.plan.neighbours import resolves_neighbours
+from _mcast.plan.serialize.text import digest
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.real_programs import runs_real_programs
+from _mcast.scenario.source.duration import format_elapsed
 from ..common.base import Backend, Options, is_cpu_bound
 from ..common.inspection import HostInspector
 from .events import PROGRESS_EVERY_S, LabLeftRunning, Listener, PhaseEntered, Progress
@@ -274,7 +267,7 @@ def find_fault_cause(history: History, verdicts: Iterable[Verdict]) -> str:
     """Return the cause of the expected symptom if a fault variant has passed, or else an empty string."""
     if history.plan.role != "fault" or overall(verdicts) is not Status.PASSED:
         return ""
-    from multicast_harness._internal.analysis.verdicts.expected_faults import explain_expected_fault  # noqa: PLC0415  most runs show no cause
+    from _mcast.analysis.verdicts.expected_faults import explain_expected_fault  # noqa: PLC0415  most runs show no cause
 
     return explain_expected_fault(history)
 
@@ -282,7 +275,7 @@ def find_fault_cause(history: History, verdicts: Iterable[Verdict]) -> str:
 def _describe_fault(history: History) -> str:
     """Describe a crash, an unexpected exit or forbidden output, or return an empty string."""
     if history.plan.programs:
-        from multicast_harness._internal.analysis.verdicts.programs import describe_misbehaviour  # noqa: PLC0415  most plans have no programs
+        from _mcast.analysis.verdicts.programs import describe_misbehaviour  # noqa: PLC0415  most plans have no programs
 
         if misbehaviour := describe_misbehaviour(history):
             return misbehaviour

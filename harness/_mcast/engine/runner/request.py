@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
 from ..common.inspection import HostInspector
 from ..common.real_switch import RealSwitch
 from .events import PROGRESS_EVERY_S

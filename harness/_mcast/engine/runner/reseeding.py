@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.comparison.compare import compare
-from multicast_harness._internal.analysis.comparison.model import Agreement, Comparison, DifferenceKind
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.comparison.compare import compare
+from _mcast.analysis.comparison.model import Agreement, Comparison, DifferenceKind
+from _mcast.analysis.observations.model import Record
+from _mcast.plan.types.model import Plan
 from .predict import predict
 
 MAX_SEEDS = 24

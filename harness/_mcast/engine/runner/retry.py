@@ -25,14 +25,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.comparison.model import Agreement
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.analysis.verdicts.stalls import MIN_STALL_S
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
-from multicast_harness._internal.scenario.source.duration import format_elapsed
+from _mcast.analysis.comparison.model import Agreement
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.stalls import MIN_STALL_S
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode, HarnessError, LabError
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.real_programs import installed_clusters
+from _mcast.scenario.source.duration import format_elapsed
 from . import load
 from .backends import DEFAULT, VIRTUAL, create
 from .outcome import Outcome

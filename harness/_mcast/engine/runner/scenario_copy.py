@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from multicast_harness._internal.scenario.source.decoding import decode, normalise_pasted_text
+from _mcast.scenario.source.decoding import decode, normalise_pasted_text
 
 _MAY_EMBED = re.compile(r"""config["']?\s*:|<cluster\b|<fence|(?:programs|linux|linux_states)["']?\s*:""")
 _OMITTED = b"# The scenario was not copied, because its secrets could not be removed.\n"

@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from multicast_harness._internal.secrets import HIDDEN, redact, redact_command, redact_file
+from _mcast.secrets import HIDDEN, redact, redact_command, redact_file
 
 _CONFIGURATION = re.compile(r"<cluster[\s>]|<fencedevice|^[ \t]*totem[ \t:]*\{[ \t\r]*$", re.MULTILINE)
 _COMMENT = re.compile(r"#([^\n]*)")
@@ -110,6 +110,6 @@ def _redacted_configuration(value: str) -> str:
     """Return a cluster configuration without its secrets. Any other text is returned unchanged."""
     if _CONFIGURATION.search(value) is None:
         return value
-    from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets  # noqa: PLC0415  rarely needed
+    from _mcast.scenario.cluster_config.redaction import without_secrets  # noqa: PLC0415  rarely needed
 
     return f"{without_secrets(value) or HIDDEN}\n"

@@ -8,14 +8,14 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status, result_assumptions
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.analysis.verdicts.model import Status, result_assumptions
+from _mcast.assumptions import Assumption
+from _mcast.files import write_atomically
+from _mcast.plan.serialize.text import digest
+from _mcast.plan.types.conditional import AssumptionCondition
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.real_programs import runs_real_programs
+from _mcast.scenario.profiles import DataPlane
 from .outcome import Outcome
 
 FILE = "alternatives.json"

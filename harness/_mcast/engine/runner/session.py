@@ -13,12 +13,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from importlib import import_module
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.record import Recorder
-from multicast_harness._internal.errors import HarnessError, HostError, write_error
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.plan.types.images import PlanImage
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.record import Recorder
+from _mcast.errors import HarnessError, HostError, write_error
+from _mcast.files import write_atomically
+from _mcast.plan.types.images import PlanImage
+from _mcast.plan.types.model import Plan
 from ..common.base import Backend, Options
 from ..common.programs import scenario_settings
 from . import backends, plan_file
@@ -79,7 +79,7 @@ def preload(request: RunRequest) -> None:
         if plan.tools:
             modules.append("engine.model.probes")
     for module in modules:
-        import_module(f"multicast_harness._internal.{module}")
+        import_module(f"_mcast.{module}")
 
 
 def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> Outcome:

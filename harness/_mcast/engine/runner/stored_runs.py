@@ -7,19 +7,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    Ended,
-    HostDisturbance,
-    Record,
-    Remark,
-    Started,
-)
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history, overall
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Ended, HostDisturbance, Record, Remark, Started
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status, judge_history, overall
+from _mcast.errors import LabError
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.source.duration import text as seconds
 from . import backends, plan_file
 from .folder import PLAN, RECORDS, TEST_RESULT, TESTS_FOLDER, check_folder
 from .outcome import Outcome

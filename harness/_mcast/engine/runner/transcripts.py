@@ -10,12 +10,12 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self, TextIO
 
-from multicast_harness._internal.analysis.observations.boots import JournalLine
-from multicast_harness._internal.analysis.observations.model import Record, ToolOutputLine
-from multicast_harness._internal.analysis.observations.program_records import ProgramOutput, ProgramStarted
-from multicast_harness._internal.analysis.observations.record import Recorder
-from multicast_harness._internal.errors import write_error
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.boots import JournalLine
+from _mcast.analysis.observations.model import Record, ToolOutputLine
+from _mcast.analysis.observations.program_records import ProgramOutput, ProgramStarted
+from _mcast.analysis.observations.record import Recorder
+from _mcast.errors import write_error
+from _mcast.plan.types.model import Plan
 
 
 class Transcripts:

@@ -25,17 +25,12 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal import streams
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.platform import require_linux
-from multicast_harness._internal.net.sockets.system_calls import (
-    P_PIDFD,
-    pidfd_open,
-    pidfd_send_signal,
-    set_parent_death_signal,
-)
-from multicast_harness._internal.net.sockets.termination_signals import TERMINATION_SIGNALS, signals_blocked
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast import streams
+from _mcast.errors import HostError
+from _mcast.net.sockets.platform import require_linux
+from _mcast.net.sockets.system_calls import P_PIDFD, pidfd_open, pidfd_send_signal, set_parent_death_signal
+from _mcast.net.sockets.termination_signals import TERMINATION_SIGNALS, signals_blocked
+from _mcast.plan.types.model import Plan
 from ..child_process import fork
 from ..common.base import Backend
 from .events import Event, Finished, Listener, Progress

@@ -12,9 +12,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.platform import cores
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HostError
+from _mcast.net.sockets.platform import cores
+from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
 
 if TYPE_CHECKING:
@@ -124,7 +124,7 @@ class VirtualBackend:
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        from multicast_harness._internal.site.ovs_commands import VSCTL  # noqa: PLC0415
+        from _mcast.config.ovs_commands import VSCTL  # noqa: PLC0415
         from ..netns.hosts.host_state import tool_users  # noqa: PLC0415
         from . import memory  # noqa: PLC0415
         from .guest_kernel import GuestKernel, run  # noqa: PLC0415

@@ -6,8 +6,8 @@ import os
 from contextlib import ExitStack
 from pathlib import Path
 
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import LabError
+from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
 from ..common.programs import Finish, Reply, Request
 from . import memory

@@ -12,7 +12,7 @@ import socket
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
-from multicast_harness._internal.net.sockets.system_calls import current_processor
+from _mcast.net.sockets.system_calls import current_processor
 
 _CLAIM = "\0mcast-processor-"
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets.system_calls import MS_BIND, mount
+from _mcast.net.sockets.system_calls import MS_BIND, mount
 
 _SHARED_MEMORY = Path("/dev/shm")  # noqa: S108  private to the guest kernel
 _STREAMS = {"fd": "", "stdin": "/0", "stdout": "/1", "stderr": "/2"}

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import chdir
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.net.sockets import system_calls as kernel
 from ..images import attributes
 from ..images.prepared import PreparedImage
 

@@ -20,25 +20,14 @@ from importlib import import_module
 from itertools import count
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import VIRTUAL_TIME_BUFFER_S, Phase, Record
-from multicast_harness._internal.analysis.observations.record import Recorder
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.virtual.devices import (
-    keeping_visible,
-    mount_devices,
-    mount_shared_memory,
-)
-from multicast_harness._internal.engine.virtual.guest_images import restore_attributes
-from multicast_harness._internal.engine.virtual.job import Job, internal_error
-from multicast_harness._internal.errors import HarnessError, LabError
-from multicast_harness._internal.net.sockets.system_calls import (
-    CLONE_NEWNS,
-    CLONE_NEWPID,
-    mount,
-    setns,
-    sleep_until,
-    unshare,
-)
+from _mcast.analysis.observations.model import VIRTUAL_TIME_BUFFER_S, Phase, Record
+from _mcast.analysis.observations.record import Recorder
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.virtual.devices import keeping_visible, mount_devices, mount_shared_memory
+from _mcast.engine.virtual.guest_images import restore_attributes
+from _mcast.engine.virtual.job import Job, internal_error
+from _mcast.errors import HarnessError, LabError
+from _mcast.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWPID, mount, setns, sleep_until, unshare
 
 _POLL_INTERVAL_S = 1.0
 """The polling interval, in seconds of virtual time.
@@ -78,14 +67,14 @@ def serve(machine: Path) -> None:
     mount("sysfs", "/sys", "sysfs")
     gc.disable()  # imports create many objects and little garbage
     # The lab module reads /proc. Importing it here saves each lab the import.
-    import_module("multicast_harness._internal.engine.netns.lab")
-    import_module("multicast_harness._internal.engine.netns.workloads.probes")
-    import_module("multicast_harness._internal.engine.netns.linux.userns")
+    import_module("_mcast.engine.netns.lab")
+    import_module("_mcast.engine.netns.workloads.probes")
+    import_module("_mcast.engine.netns.linux.userns")
     first = Job.of(machine, 1)
     while not first.is_wanted():  # sleeping would make the state of the kernel depend on the host's speed
         pass
     if first.has_programs():  # import once per kernel instead of once per lab
-        import_module("multicast_harness._internal.engine.virtual.guest_programs")
+        import_module("_mcast.engine.virtual.guest_programs")
     gc.freeze()
     gc.enable()
     own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
@@ -162,7 +151,7 @@ def _run(job: Job) -> HarnessError | None:
         options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
         with Recorder(job.records, _FLUSH_EVERY_S) as recorder:
             if programs is not None:
-                from multicast_harness._internal.engine.virtual.guest_programs import prepare  # noqa: PLC0415  see serve
+                from _mcast.engine.virtual.guest_programs import prepare  # noqa: PLC0415  see serve
 
                 options = prepare(job, options, recorder.flush)
             # Only an emulated bond needs the relay to drop the frames of one member.

@@ -25,10 +25,10 @@ from pathlib import Path
 from typing import TypeVar
 
 import multicast_harness
-from multicast_harness._internal.analysis.observations.record import Reader
-from multicast_harness._internal.errors import HostError, LabError, WriteError
-from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.record import Reader
+from _mcast.errors import HostError, LabError, WriteError
+from _mcast.net.sockets.termination_signals import signals_blocked
+from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
 from ..common.guest import WITHOUT_OVS_DATAPATH
 from . import memory
@@ -377,7 +377,7 @@ def command(
         "--",
         "-P",
         "-m",
-        f"multicast_harness._internal.engine.virtual.{init}",
+        f"_mcast.engine.virtual.{init}",
         str(folder),
     )
     for word in words:

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 
-from multicast_harness._internal.errors import HarnessError, LabError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HarnessError, LabError
+from _mcast.plan.types.model import Plan
 from ..common.base import Options
 
 _RESULT_BYTES = 65536

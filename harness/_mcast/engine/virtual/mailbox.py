@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from ..common.programs import Reply, Request
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.sockets.loop import Loop
+    from _mcast.net.sockets.loop import Loop
 
 
 class Mailbox:

@@ -10,9 +10,9 @@ import os
 import tempfile
 from collections.abc import Iterable
 
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
+from _mcast.errors import HostError, LabError
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.real_programs import installed_clusters
 
 SIZE_VARIABLE = "MCAST_VIRTUAL_MEMORY_MB"
 _MIN_MB = 256

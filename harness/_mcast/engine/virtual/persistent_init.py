@@ -21,20 +21,20 @@ from importlib import import_module
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.analysis.observations.model import Phase, Record
-from multicast_harness._internal.engine.common.base import Options, PersistentLabSettings
-from multicast_harness._internal.engine.control import addresses, sessions
-from multicast_harness._internal.engine.control.multiplexer import Multiplexer
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.virtual.devices import mount_devices
-from multicast_harness._internal.engine.virtual.guest_images import restore_attributes
-from multicast_harness._internal.engine.virtual.job import internal_error
-from multicast_harness._internal.engine.virtual.persistent_labs import HOLD
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.sockets.system_calls import mount
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.boots import BootError
+from _mcast.analysis.observations.model import Phase, Record
+from _mcast.engine.common.base import Options, PersistentLabSettings
+from _mcast.engine.control import addresses, sessions
+from _mcast.engine.control.multiplexer import Multiplexer
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.virtual.devices import mount_devices
+from _mcast.engine.virtual.guest_images import restore_attributes
+from _mcast.engine.virtual.job import internal_error
+from _mcast.engine.virtual.persistent_labs import HOLD
+from _mcast.errors import HarnessError
+from _mcast.net.sockets.system_calls import mount
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.types.model import Plan
 
 LINE = "/dev/ttyS0"
 _MAX_NOTE_BYTES = 1 << 20
@@ -49,8 +49,8 @@ def serve(folder: Path) -> None:
     mount_devices()
     wanted = (folder / "wanted").read_bytes()
     plan, scenario, name, home, options = pickle.loads(wanted)  # noqa: S301  written by our parent
-    import_module("multicast_harness._internal.engine.netns.lab")  # reads /proc
-    import_module("multicast_harness._internal.engine.netns.workloads.probes")
+    import_module("_mcast.engine.netns.lab")  # reads /proc
+    import_module("_mcast.engine.netns.workloads.probes")
     restore_attributes(options.images.values())
     os.chdir(home)
     gc.freeze()

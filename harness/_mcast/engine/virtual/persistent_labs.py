@@ -14,10 +14,10 @@ from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.analysis.observations.model import Phase
-from multicast_harness._internal.errors import HarnessError, HostError, LabError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.boots import BootError
+from _mcast.analysis.observations.model import Phase
+from _mcast.errors import HarnessError, HostError, LabError
+from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options, PersistentLabSettings
 from ..control import addresses
 from ..control.multiplexer import Multiplexer

@@ -18,7 +18,7 @@ import time
 from collections.abc import Callable
 from itertools import count
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from .system_calls import wait_readable
 
 Callback = Callable[[], None]

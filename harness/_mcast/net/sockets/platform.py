@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import sys
 
-from multicast_harness._internal.errors import HostError
+from _mcast.errors import HostError
 
 _NAMES = {"darwin": "macOS", "win32": "Windows"}
 

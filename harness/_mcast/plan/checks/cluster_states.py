@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.scenario.sections.expectations import ClusterState
-from multicast_harness._internal.scenario.sections.fencing import PauseBounds
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.config.cluster import Transport
+from _mcast.scenario.sections.expectations import ClusterState
+from _mcast.scenario.sections.fencing import PauseBounds
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..types.expected import INSTANT_S, ClusterPhase
 from ..types.model import UNBOUNDED, ExpectCluster, Origin

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.sections.connections import Connects
+from _mcast.scenario.sections.connections import Connects
 from ..resolve.names import Loc
 from ..types.connections import PlanConnections
 from ..types.model import ExpectConnections, Origin

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.sections.expectations import Found
+from _mcast.scenario.sections.expectations import Found
 from ..resolve.names import Loc
 from ..types.model import ExpectFound, Origin
 from ..workloads.discovery import PlanDiscovery

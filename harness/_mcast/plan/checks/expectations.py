@@ -11,9 +11,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import TypeVar, assert_never
 
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.connections import Connects
-from multicast_harness._internal.scenario.sections.expectations import (
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.connections import Connects
+from _mcast.scenario.sections.expectations import (
     ClusterState,
     Deliver,
     Found,
@@ -29,10 +29,10 @@ from multicast_harness._internal.scenario.sections.expectations import (
     Stops,
     SwitchState,
 )
-from multicast_harness._internal.scenario.sections.expectations import Expectation as Written
-from multicast_harness._internal.scenario.sections.program_expectations import Exits, NeverPrints, Prints
-from multicast_harness._internal.scenario.sections.window import Window
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.sections.expectations import Expectation as Written
+from _mcast.scenario.sections.program_expectations import Exits, NeverPrints, Prints
+from _mcast.scenario.sections.window import Window
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..topology.network import PlannedNetwork

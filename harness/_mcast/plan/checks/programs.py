@@ -4,14 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.program_expectations import (
-    Exits,
-    NeverPrints,
-    Prints,
-    ProgramWindow,
-)
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.program_expectations import Exits, NeverPrints, Prints, ProgramWindow
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..resolve.times import TimeResolver
 from ..types.model import ExpectProgram, Origin

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.sections.expectations import Queries, RouterState
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.sections.expectations import Queries, RouterState
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..topology.vlans import domains
 from ..types.by_protocol import ByProtocol

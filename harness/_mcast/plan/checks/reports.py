@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.scenario.sections.expectations import Bounds, Loss, Reports
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.sections.expectations import Bounds, Loss, Reports
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..types.model import UNBOUNDED, ExpectReport, Origin
 from ..types.tools import PlanTool

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.sections.expectations import SwitchState
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.sections.expectations import SwitchState
 from ..resolve.names import Loc
 from ..topology.port_names import named_ports
 from ..topology.vlans import one_domain

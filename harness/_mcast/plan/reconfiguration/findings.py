@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption
+from _mcast.assumptions import Assumption
 from ..doubtful_warnings import with_warnings
 from ..plan_warnings import warnings_of
 from ..settings.firewall import PlanWarning

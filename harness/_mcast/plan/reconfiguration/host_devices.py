@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.scenario.profiles import DataPlane
 from ..resolve.addresses import pass_through_mac
 from ..resolve.device_names import bond_name
 from ..topology.bonds import HOST_PORT

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Sequence
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.network_changes import ValueChange, step_tree
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.links import SpanningTree
-from multicast_harness._internal.scenario.source import Mapping, Node, closest, find
+from _mcast.errors import Problem, ScenarioError
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.network_changes import ValueChange, step_tree
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.links import SpanningTree
+from _mcast.scenario.source import Mapping, Node, closest, find
 from ..resolve.device_names import is_cable
 from ..topology.network import PlannedNetwork
 from ..topology.ports import Place

@@ -8,11 +8,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.flow_style import flow
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.network_changes import (
+from _mcast.assumptions import Assumption
+from _mcast.errors import ScenarioError
+from _mcast.scenario.flow_style import flow
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.network_changes import (
     ValueChange,
     changed_values,
     locate_at_step,
@@ -21,7 +21,7 @@ from multicast_harness._internal.scenario.network_changes import (
     step_tree,
     with_network,
 )
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, find, to_data
+from _mcast.scenario.source import Mapping, Node, Scalar, find, to_data
 from ..resolve.device_names import domain_name
 from ..resolve.names import ErrorCollector, Names, read_names
 from ..resolve.times import TimeResolver

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.sections.configure import Configure
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.sections.configure import Configure
 from ..resolve.names import ErrorCollector, Loc
 from ..settings.behaviour import SwitchConfiguration
 from ..steps.bond_actions import bond_actions, carrier_failovers, failover_actions

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
+from _mcast.scenario.sections.switch_tree import SwitchTree
 from ..topology.bonds import HOST_PORT
 from ..topology.links import host_cable, link_cable
 from ..topology.network import PlannedNetwork

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.values import split_vlan
+from _mcast.scenario.values import split_vlan
 
 
 def domain_name(switch: str, vlan: int | None) -> str:

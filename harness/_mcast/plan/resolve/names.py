@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 from string import digits
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.network import MAX_NODES, Network
-from multicast_harness._internal.scenario.sections.switches import MAX_SWITCHES
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.values import split_vlan
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import Problem, ScenarioError
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.network import MAX_NODES, Network
+from _mcast.scenario.sections.switches import MAX_SWITCHES
+from _mcast.scenario.source import closest
+from _mcast.scenario.values import split_vlan
 from .device_names import domain_name, interface_name
 
 RESERVED = frozenset({"all", "none", "members", "non-members", "router-ports"})

@@ -5,9 +5,9 @@ A time may be specified relative to a named timeline step.
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.fields import Moment
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.fields import Moment
+from _mcast.scenario.sections.timeline import Step
+from _mcast.scenario.source.duration import text as seconds
 from .names import ErrorCollector, Loc
 
 _DIGITS = 9

@@ -11,8 +11,8 @@ from dataclasses import fields
 from functools import cache
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.assumptions import Assumption
+from _mcast.net.protocols.dialect import Dialect
 from ..types.by_protocol import ByProtocol
 from ..types.model import Action, ExpectTables, HostQuerier, Plan, PlanHost, PlanSwitch
 from ..types.optional import optional_defaults
@@ -29,7 +29,7 @@ def to_keys(part: Any) -> dict[str, Any]:
         if found[name] == default:
             del found[name]
     if isinstance(part, PlanHost | Action) and part.files:
-        from multicast_harness._internal.secrets import redact_file  # noqa: PLC0415  slow to import
+        from _mcast.secrets import redact_file  # noqa: PLC0415  slow to import
 
         found["files"] = tuple((path, redact_file(path, text)) for path, text in part.files)
     match part:
@@ -50,7 +50,7 @@ def to_keys(part: Any) -> dict[str, Any]:
             judged = part.querier.each(lambda _: True)
             found |= _two_keys(judged, "querier_judged", "mld_querier_judged", missing=False)
         case PlanProgram():
-            from multicast_harness._internal.secrets import HIDDEN, redact_command  # noqa: PLC0415  slow to import
+            from _mcast.secrets import HIDDEN, redact_command  # noqa: PLC0415  slow to import
 
             found["argv"] = tuple(redact_command(part.argv))
             found.pop("substitutions", None)

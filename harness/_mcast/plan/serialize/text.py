@@ -15,19 +15,13 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import (
-    GroupLimit,
-    Lookup,
-    RelayTo,
-    SnoopingConfig,
-    TopologyChange,
-)
-from multicast_harness._internal.net.wire.dscp import format_dscp
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.assumptions import Assumption
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import GroupLimit, Lookup, RelayTo, SnoopingConfig, TopologyChange
+from _mcast.net.wire.dscp import format_dscp
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.device_names import is_cable
 from ..settings.behaviour import describe_port_groups, describe_rate_limits
 from ..topology.port_names import with_labels
@@ -186,7 +180,7 @@ def _programs(plan: Plan) -> Iterator[str]:
     if plan.programs:
         yield "programs"
     for program in plan.programs:
-        from multicast_harness._internal.secrets import redact_command  # noqa: PLC0415  slow to import
+        from _mcast.secrets import redact_command  # noqa: PLC0415  slow to import
 
         prefix = ("ENTRYPOINT",) if program.replaces_cmd else ()
         command = " ".join((*prefix, *redact_command(program.argv))) or "the command of the image"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import fields
 from typing import Any
 
-from multicast_harness._internal.net.protocols.probes.omping_config import TransportMethod
+from _mcast.net.protocols.probes.omping_config import TransportMethod
 from ..types.tools import PlanTool
 from ..workloads.tool_kinds import PLAN_CLASSES
 

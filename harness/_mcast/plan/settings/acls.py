@@ -10,14 +10,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition, exactly
-from multicast_harness._internal.net.protocols.firewall.packet import IGMP, UDP
-from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.scenario.sections.port_filters import AclEntry
-from multicast_harness._internal.site.acl_conditions import match_conditions
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.acl_conditions import match_conditions
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.firewall.conditions import Field, RangeCondition, exactly
+from _mcast.net.protocols.firewall.packet import IGMP, UDP
+from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
+from _mcast.scenario.sections.port_filters import AclEntry
 from ..resolve.names import ErrorCollector, Loc
 from ..types.devices import PlanSwitch
 from ..types.filtering import dropping_rule, query_packet, report_packet

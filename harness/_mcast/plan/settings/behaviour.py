@@ -13,13 +13,13 @@ from enum import Enum
 from ipaddress import IPv4Address
 from typing import Any
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.querier_times import update_derived
-from multicast_harness._internal.net.protocols.snooping_config import (
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.host_config import IgnoredQuery
+from _mcast.net.protocols.port_groups import RefusedGroups, StaticGroup
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.querier_times import update_derived
+from _mcast.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
     HeaderCheck,
@@ -28,12 +28,12 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     SnoopingConfig,
     TopologyChange,
 )
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.profiles import DataPlane, PlatformQuirks, Profile
-from multicast_harness._internal.scenario.sections.queriers import MldQuerier, Querier, QuerierTimes
-from multicast_harness._internal.scenario.sections.switches import MldSettings, SwitchSettings
-from multicast_harness._internal.scenario.source.duration import text as duration_text
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.profiles import DataPlane, PlatformQuirks, Profile
+from _mcast.scenario.sections.queriers import MldQuerier, Querier, QuerierTimes
+from _mcast.scenario.sections.switches import MldSettings, SwitchSettings
+from _mcast.scenario.source.duration import text as duration_text
 from ..resolve.addresses import mac_bytes
 
 Settings = SwitchSettings | MldSettings

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.site.scripts.boot_limits import find_limits, may_have_limits
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.boot_limits import find_limits, may_have_limits
 from ..resolve.names import ErrorCollector, Loc
 from ..types.booting import PlanInit
 from ..types.devices import HostFiles

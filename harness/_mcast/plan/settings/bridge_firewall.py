@@ -12,22 +12,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import IPv4Network, IPv6Network
 from itertools import product
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.bridged import (
-    BridgePath,
-    Flattener,
-    bridged_rules,
-    port_patterns,
-)
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, NameCondition
-from multicast_harness._internal.net.protocols.firewall.loading import load_doubts, load_ruleset
-from multicast_harness._internal.net.protocols.firewall.outcomes import BRIDGED_HOOKS, TooManyRulesError
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.firewall import ForwardFirewall
-from multicast_harness._internal.secrets import redact
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.firewall.bridged import BridgePath, Flattener, bridged_rules, port_patterns
+from _mcast.net.protocols.firewall.conditions import Field, NameCondition
+from _mcast.net.protocols.firewall.loading import load_doubts, load_ruleset
+from _mcast.net.protocols.firewall.outcomes import BRIDGED_HOOKS, TooManyRulesError
+from _mcast.net.protocols.firewall.packet import ConntrackState
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.firewall import ForwardFirewall
+from _mcast.secrets import redact
 from ..resolve.names import ErrorCollector
 from ..types.devices import PeerKind, PlanSwitch, Port
 from ..types.filters import FilterKind, FilterRule, SwitchFilter

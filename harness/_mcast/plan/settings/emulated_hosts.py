@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.mld import ALL_NODES
-from multicast_harness._internal.scenario.sections.hosts import EmulatedHost
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.mld import ALL_NODES
+from _mcast.scenario.sections.hosts import EmulatedHost
 from ..resolve.addresses import mac_bytes
 from ..types.devices import PlanHost
 from .mld import MLD_VERSIONS

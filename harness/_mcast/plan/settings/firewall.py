@@ -13,7 +13,7 @@ import re
 import shlex
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.scenario.sections.firewall import Firewall
+from _mcast.scenario.sections.firewall import Firewall
 from ..resolve.names import ErrorCollector, Loc
 from ..types.model import FirewallCommand
 

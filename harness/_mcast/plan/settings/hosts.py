@@ -12,12 +12,12 @@ from collections.abc import Iterable, Iterator
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, HeaderCheck, SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.net.protocols.dialect import Dialect, source_specific
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import GroupLimit, HeaderCheck, SnoopingConfig
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.profiles import DataPlane
 from ..resolve.device_names import owner_of
 from ..types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.sections.linux import LinuxState
-from multicast_harness._internal.scenario.sections.network import Nodes, Router
+from _mcast.scenario.sections.linux import LinuxState
+from _mcast.scenario.sections.network import Nodes, Router
 from ..resolve.names import ErrorCollector, Loc
 from ..types.devices import HostCommand, HostFiles, PlanHost
 
@@ -23,7 +23,7 @@ def read_linux(
     written: LinuxState, loc: Loc, errors: ErrorCollector
 ) -> tuple[tuple[HostCommand, ...], HostFiles]:
     """Return the commands and files of a ``linux`` section. Errors are added to ``errors``."""
-    from multicast_harness._internal.site.linux_commands import parse_command  # noqa: PLC0415  most scenarios have none
+    from _mcast.config.linux_commands import parse_command  # noqa: PLC0415  most scenarios have none
 
     commands: list[HostCommand] = []
     for index, entry in enumerate(written.commands):

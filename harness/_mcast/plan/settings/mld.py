@@ -11,9 +11,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.profiles import DataPlane, Profile
-from multicast_harness._internal.scenario.sections.switches import MldSettings
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.profiles import DataPlane, Profile
+from _mcast.scenario.sections.switches import MldSettings
 from ..resolve.addresses6 import link_local
 from ..types.devices import PlanSwitch
 from .behaviour import NO_ADDRESS, NamedPorts, SwitchConfiguration, apply_settings, factory_defaults

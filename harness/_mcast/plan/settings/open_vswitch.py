@@ -8,12 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.scenario.sections.switches import (
-    MldSettings,
-    SwitchSettings,
-    UnregisteredRule,
-)
-from multicast_harness._internal.scenario.source.duration import text as duration_text
+from _mcast.scenario.sections.switches import MldSettings, SwitchSettings, UnregisteredRule
+from _mcast.scenario.source.duration import text as duration_text
 
 NO_QUERIER = (
     "Open vSwitch has no querier; run the querier on a router, another switch or a node's bridge instead"

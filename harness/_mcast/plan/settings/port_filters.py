@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network, IPv6Network
 
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.switches import Switch
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.switches import Switch
 from ..resolve.names import ErrorCollector
 from ..types.devices import PlanHost, PlanSwitch
 from ..types.filters import FilterKind, SwitchFilter

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.switches import Vlan
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.switches import Vlan
 from ..resolve.names import ErrorCollector
 from ..types.devices import PlanSwitch, Port
 from ..types.filters import FilterKind, SwitchFilter

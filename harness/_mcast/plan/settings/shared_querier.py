@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.switches import SwitchSettings
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.switches import SwitchSettings
 from ..resolve.names import ErrorCollector, Loc
 from ..types.by_protocol import ByProtocol
 from ..types.devices import PlanSwitch

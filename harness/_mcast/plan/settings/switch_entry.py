@@ -7,8 +7,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
-from multicast_harness._internal.scenario.sections.switches import Switch
+from _mcast.scenario.sections.switch_ports import SwitchPort
+from _mcast.scenario.sections.switches import Switch
 from ..resolve.names import Loc
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.sections.connections import MoveAddress
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.sections.connections import MoveAddress
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.connections import AddressMove
 from ..types.model import ActionKind, PlanHost

@@ -11,7 +11,7 @@ import math
 from collections import deque
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.scenario.sections.bonds import ArpValidate
+from _mcast.scenario.sections.bonds import ArpValidate
 from ..resolve.device_names import chassis_of
 from ..topology.bonds import PlannedBond
 from ..topology.network import PlannedNetwork

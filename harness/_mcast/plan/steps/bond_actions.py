@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector
 from ..topology.aggregates import ARP_DETECTION_INTERVALS, Aggregate

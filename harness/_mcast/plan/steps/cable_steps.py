@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import permutations
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.sections.bonds import BondMode, LacpRate
-from multicast_harness._internal.scenario.sections.links import CableDirection, Impair, LinkSilence
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.unsupported import PARTITION
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.sections.bonds import BondMode, LacpRate
+from _mcast.scenario.sections.links import CableDirection, Impair, LinkSilence
+from _mcast.scenario.sections.timeline import Step
+from _mcast.scenario.unsupported import PARTITION
 from ..resolve.device_names import chassis_of, owner_of
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..topology.aggregates import AggregateMember, Aggregates

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.net.protocols.dialect import Dialect
 from ..settings.behaviour import SwitchConfiguration
 from ..types.actions import Storm
 from ..types.by_protocol import NEITHER, ByProtocol

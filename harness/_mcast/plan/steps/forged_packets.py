@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import (
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import (
     Address,
     GroupRecord,
     Leave,
@@ -16,9 +16,9 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
-from multicast_harness._internal.net.wire.mld import ALL_NODES
-from multicast_harness._internal.net.wire.pim import Hello, hello_frame
-from multicast_harness._internal.scenario.sections.hosts import (
+from _mcast.net.wire.mld import ALL_NODES
+from _mcast.net.wire.pim import Hello, hello_frame
+from _mcast.scenario.sections.hosts import (
     Forge,
     ForgedFrame,
     ForgedHello,
@@ -27,7 +27,7 @@ from multicast_harness._internal.scenario.sections.hosts import (
     ForgedQuery,
     ForgedReport,
 )
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.addresses import mac_bytes
 from ..resolve.names import ErrorCollector, Loc
 from ..resolve.times import TimeResolver

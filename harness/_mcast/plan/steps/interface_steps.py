@@ -6,7 +6,7 @@ spanning tree therefore react as they do to any other loss of carrier.
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.sections.timeline import Step
+from _mcast.scenario.sections.timeline import Step
 from ..resolve.device_names import interface_name
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..topology.network import PlannedNetwork

@@ -12,12 +12,12 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.fields import Moment
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.sections.timeline import Membership, Step
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.fields import Moment
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.sections.network import Network
+from _mcast.scenario.sections.timeline import Membership, Step
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.device_names import interface_name
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..topology.bonds import PlannedBond

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc
 from ..resolve.reachability import adjacency_lists, breadth_first_search

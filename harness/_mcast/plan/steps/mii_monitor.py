@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.sections.bonds import Bond, PrimaryReselect
+from _mcast.scenario.sections.bonds import Bond, PrimaryReselect
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

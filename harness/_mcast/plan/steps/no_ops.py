@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cached_property
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.net.protocols.dialect import Dialect
 from ..resolve.names import DoubtfulWarning, Loc
 from ..settings.firewall import PlanWarning
 from ..topology.links import Cable, describe_link, host_cable, link_cable

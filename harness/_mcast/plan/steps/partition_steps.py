@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.sections.partitions import PartitionSides
-from multicast_harness._internal.scenario.sections.timeline import Step
+from _mcast.scenario.sections.partitions import PartitionSides
+from _mcast.scenario.sections.timeline import Step
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.model import ActionKind
 from ..types.partitions import Partition

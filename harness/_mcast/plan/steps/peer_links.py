@@ -6,7 +6,7 @@ link, which matters once that link is faulty and a member link is faulty too.
 
 from __future__ import annotations
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc
 from ..topology.aggregates import AggregateMember

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.sections.timeline import Step
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..topology.vlans import report_unknown_switch
 from ..types.model import ActionKind

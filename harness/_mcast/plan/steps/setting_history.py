@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.sections.configure import Configure
-from multicast_harness._internal.scenario.sections.switches import MldSettings, SwitchSettings
-from multicast_harness._internal.scenario.sections.timeline import SetSwitch
-from multicast_harness._internal.scenario.values import split_vlan
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.sections.configure import Configure
+from _mcast.scenario.sections.switches import MldSettings, SwitchSettings
+from _mcast.scenario.sections.timeline import SetSwitch
+from _mcast.scenario.values import split_vlan
 from ..resolve.names import Names
 
 

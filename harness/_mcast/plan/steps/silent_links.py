@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.sections.switch_tree import TreeMode
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.sections.switch_tree import TreeMode
 from ..resolve.names import ErrorCollector, Loc
 from ..topology.links import link_cable
 from ..topology.loops import find_loops

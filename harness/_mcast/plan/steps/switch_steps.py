@@ -6,11 +6,11 @@ applies from then on.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.configure import Configure
-from multicast_harness._internal.scenario.sections.switches import MldSettings
-from multicast_harness._internal.scenario.sections.timeline import SetSwitch
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.configure import Configure
+from _mcast.scenario.sections.switches import MldSettings
+from _mcast.scenario.sections.timeline import SetSwitch
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..settings.behaviour import NamedPorts, SwitchConfiguration, apply_settings, describe_settings

@@ -8,18 +8,18 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.connections import MoveAddress
-from multicast_harness._internal.scenario.sections.hosts import Forge
-from multicast_harness._internal.scenario.sections.images import Install
-from multicast_harness._internal.scenario.sections.links import Impair, LinkSilence
-from multicast_harness._internal.scenario.sections.linux import LinuxStep
-from multicast_harness._internal.scenario.sections.programs import ProgramTarget
-from multicast_harness._internal.scenario.sections.switch_tree import TreeMode
-from multicast_harness._internal.scenario.sections.timeline import Membership, SetSwitch, Step
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.connections import MoveAddress
+from _mcast.scenario.sections.hosts import Forge
+from _mcast.scenario.sections.images import Install
+from _mcast.scenario.sections.links import Impair, LinkSilence
+from _mcast.scenario.sections.linux import LinuxStep
+from _mcast.scenario.sections.programs import ProgramTarget
+from _mcast.scenario.sections.switch_tree import TreeMode
+from _mcast.scenario.sections.timeline import Membership, SetSwitch, Step
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..settings.firewall import PlanWarning

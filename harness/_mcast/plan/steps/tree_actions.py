@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.device_names import chassis_of
 from ..topology.links import Cable, describe_link, link_cable
 from ..topology.spanning_tree import Change, SpanningTree, TreeSettings

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, MutableMapping
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.profiles import load
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.profiles import load
 from ..resolve.names import ErrorCollector, Loc
 from ..settings.behaviour import SwitchConfiguration, factory_defaults
 from ..settings.mld import derive_mld_from_igmp

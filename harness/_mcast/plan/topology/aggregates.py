@@ -15,14 +15,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.net.protocols.link_aggregation import (
-    FAST_TIMEOUT_S,
-    SLOW_TIMEOUT_S,
-    WAIT_WHILE_S,
-    HashPolicy,
-)
-from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.link_aggregation import FAST_TIMEOUT_S, SLOW_TIMEOUT_S, WAIT_WHILE_S, HashPolicy
+from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..types.devices import End, PlanSwitch
 from ..types.impairment import FrameKind, Impairment, OneCable

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve import addresses
 from ..resolve.device_names import bond_name, chassis_of, domain_name
 from ..resolve.names import ErrorCollector, Loc, Names

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.scenario.sections.switch_ports import DEFAULT_VLAN
-from multicast_harness._internal.scenario.sections.switches import SwitchSettings
-from multicast_harness._internal.site.link_rules import UNTAGGED
+from _mcast.config.link_rules import UNTAGGED
+from _mcast.scenario.sections.switch_ports import DEFAULT_VLAN
+from _mcast.scenario.sections.switches import SwitchSettings
 from ..types.disconnections import DisconnectionKind
 from .port_channels import LogicalLink
 from .switch_ends import Chassis, Fault, HostEnd, SwitchEnd

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from itertools import cycle, pairwise, product
 from typing import assert_never
 
-from multicast_harness._internal.scenario.sections import network as written
+from _mcast.scenario.sections import network as written
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.reachability import adjacency_lists, breadth_first_search

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.links import CableDirection, Flap, SpanningTree
-from multicast_harness._internal.scenario.sections.network import Layout, Network, Nodes
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.scenario.sections.timeline import Step
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.links import CableDirection, Flap, SpanningTree
+from _mcast.scenario.sections.network import Layout, Network, Nodes
+from _mcast.scenario.sections.switches import Switch
+from _mcast.scenario.sections.timeline import Step
 from ..resolve.device_names import cable_name, interface_name, is_cable
 from ..resolve.names import ErrorCollector, Names, read_names
 from ..types.model import ActionKind, End, Plan

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.sections.network import Network, Nodes
-from multicast_harness._internal.scenario.sections.nics import Plugged
+from _mcast.scenario.sections.network import Network, Nodes
+from _mcast.scenario.sections.nics import Plugged
 from ..resolve.device_names import interface_name
 from ..resolve.names import Loc, Names
 

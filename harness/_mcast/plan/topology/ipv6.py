@@ -10,21 +10,16 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.ipv6 import MIN_MTU
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.profiles import Profile, load
-from multicast_harness._internal.scenario.sections.expectations import (
-    Expectation,
-    Queries,
-    RouterState,
-    SwitchState,
-)
-from multicast_harness._internal.scenario.sections.network import Network, Nodes, Router
-from multicast_harness._internal.scenario.sections.queriers import MldQuerier
-from multicast_harness._internal.scenario.sections.switches import MldSettings, Switch, SwitchSettings, Vlan
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.sections.traffic import version_of
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.ipv6 import MIN_MTU
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.profiles import Profile, load
+from _mcast.scenario.sections.expectations import Expectation, Queries, RouterState, SwitchState
+from _mcast.scenario.sections.network import Network, Nodes, Router
+from _mcast.scenario.sections.queriers import MldQuerier
+from _mcast.scenario.sections.switches import MldSettings, Switch, SwitchSettings, Vlan
+from _mcast.scenario.sections.timeline import Step
+from _mcast.scenario.sections.traffic import version_of
 from ..resolve.addresses6 import link_local, node6, router6, usable6
 from ..resolve.device_names import domain_name
 from ..resolve.names import ErrorCollector, Loc, Names

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.site.link_rules import is_native_mismatch
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.link_rules import is_native_mismatch
 from ..resolve.device_names import domain_name
 from ..resolve.names import ErrorCollector
 from ..types.disconnections import Disconnection, DisconnectionKind

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.scenario.sections import links as written
-from multicast_harness._internal.scenario.sections.network import Link, Network
-from multicast_harness._internal.scenario.sections.timeline import Step
+from _mcast.scenario.sections import links as written
+from _mcast.scenario.sections.network import Link, Network
+from _mcast.scenario.sections.timeline import Step
 from ..resolve.device_names import chassis_of, interface_name, owner_of
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.devices import MemberState

@@ -10,13 +10,13 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.sections.bonds import LacpRate
-from multicast_harness._internal.scenario.sections.links import SpanningTree
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
-from multicast_harness._internal.site.link_rules import UNTAGGED
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.link_rules import UNTAGGED
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.sections.bonds import LacpRate
+from _mcast.scenario.sections.links import SpanningTree
+from _mcast.scenario.sections.network import Network
+from _mcast.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
 from ..resolve.names import ErrorCollector, Names
 from .broadcast_domains import Domain, attach_host
 from .interfaces import NodeInterface, list_node_interfaces

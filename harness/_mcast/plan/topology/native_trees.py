@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.links import SpanningTree
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode
-from multicast_harness._internal.scenario.sections.switches import Switch
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.links import SpanningTree
+from _mcast.scenario.sections.network import Network
+from _mcast.scenario.sections.switch_tree import SwitchTree, TreeMode
+from _mcast.scenario.sections.switches import Switch
 from ..resolve.device_names import is_cable
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.devices import PeerKind, PlanSwitch

@@ -9,13 +9,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
-from multicast_harness._internal.scenario.sections.links import SpanningTree as WrittenTree
-from multicast_harness._internal.scenario.sections.network import Network, Nodes, Router
-from multicast_harness._internal.scenario.sections.nics import Plugged
-from multicast_harness._internal.scenario.sections.queriers import Querier
-from multicast_harness._internal.scenario.sections.switches import Switch, SwitchSettings
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
+from _mcast.scenario.sections.links import SpanningTree as WrittenTree
+from _mcast.scenario.sections.network import Network, Nodes, Router
+from _mcast.scenario.sections.nics import Plugged
+from _mcast.scenario.sections.queriers import Querier
+from _mcast.scenario.sections.switches import Switch, SwitchSettings
 from ..resolve.device_names import chassis_of, domain_name
 from ..resolve.names import DoubtfulWarning, ErrorCollector, Loc, Names
 from ..settings.behaviour import (

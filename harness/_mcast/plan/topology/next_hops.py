@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from ..types.devices import PlanHost, PlanLink, PlanSwitch
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network
 from itertools import chain, islice, takewhile
 
-from multicast_harness._internal.scenario.sections.network import Network, Nodes, Router
-from multicast_harness._internal.scenario.sections.switches import Switch
+from _mcast.scenario.sections.network import Network, Nodes, Router
+from _mcast.scenario.sections.switches import Switch
 from ..resolve import addresses
 from ..resolve.addresses import AddressPlan
 from ..resolve.device_names import domain_name

@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode
-from multicast_harness._internal.scenario.sections.network import Layout, Link, Network, Nodes, Router
-from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN, SwitchPort
-from multicast_harness._internal.scenario.values import split_vlan
-from multicast_harness._internal.site.link_rules import UNTAGGED
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.link_rules import UNTAGGED
+from _mcast.scenario.sections.bonds import Bond, BondMode
+from _mcast.scenario.sections.network import Layout, Link, Network, Nodes, Router
+from _mcast.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN, SwitchPort
+from _mcast.scenario.values import split_vlan
 from ..resolve.device_names import bond_name
 from ..resolve.names import ErrorCollector, Loc, Names
 from .cables import check_single_attachment, laid_out, read_end

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.sections.bonds import BondMode
-from multicast_harness._internal.site.link_rules import UNTAGGED, is_lacp_mismatch, lacks_lacp_partner
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.link_rules import UNTAGGED, is_lacp_mismatch, lacks_lacp_partner
+from _mcast.scenario.sections.bonds import BondMode
 from ..resolve.device_names import bond_name
 from ..resolve.names import ErrorCollector
 from ..types.disconnections import DisconnectionKind

@@ -6,9 +6,9 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
-from multicast_harness._internal.site.tree_timers import port_delay_s
+from _mcast.config.tree_timers import port_delay_s
+from _mcast.scenario.sections.switch_ports import SwitchPort
+from _mcast.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc
 from ..resolve.reachability import adjacency_lists, breadth_first_search

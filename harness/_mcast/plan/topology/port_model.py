@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.sections.switches import MAX_SWITCHES, SwitchSettings
-from multicast_harness._internal.scenario.source import Mapping as MappingNode
-from multicast_harness._internal.scenario.source import Node, Scalar, Sequence
-from multicast_harness._internal.scenario.values import split_vlan
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
+from _mcast.scenario.sections.network import Network
+from _mcast.scenario.sections.switches import MAX_SWITCHES, SwitchSettings
+from _mcast.scenario.source import Mapping as MappingNode
+from _mcast.scenario.source import Node, Scalar, Sequence
+from _mcast.scenario.values import split_vlan
 from ..resolve.names import ErrorCollector, Names
 from .broadcast_domains import Domain, DomainGraph, attach_host
 from .live_links import LiveGroup, LiveLinkFinder

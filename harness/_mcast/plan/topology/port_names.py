@@ -6,13 +6,13 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from functools import cache
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, never_pruned
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.scenario.group_ranges import bounds
-from multicast_harness._internal.scenario.sections.switches import MldSettings
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.storm_control import EVERY_PORT
+from _mcast.net.protocols.dialect import Dialect, never_pruned
+from _mcast.net.protocols.port_groups import RefusedGroups, StaticGroup
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.scenario.group_ranges import bounds
+from _mcast.scenario.sections.switches import MldSettings
+from _mcast.scenario.source import closest
+from _mcast.scenario.storm_control import EVERY_PORT
 from ..resolve.device_names import chassis_of, owner_of
 from ..resolve.names import ErrorCollector, Loc
 from ..settings.behaviour import NamedPorts, Settings

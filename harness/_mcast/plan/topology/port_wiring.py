@@ -12,8 +12,8 @@ from dataclasses import replace
 from itertools import count
 from typing import Any
 
-from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
-from multicast_harness._internal.site.link_rules import UNTAGGED
+from _mcast.config.link_rules import UNTAGGED
+from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
 from ..resolve.device_names import bond_name, domain_name
 from ..resolve.names import ErrorCollector
 from ..types.devices import End, PlanLink

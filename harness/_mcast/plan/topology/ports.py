@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.scenario.sections.network import Network
+from _mcast.scenario.sections.network import Network
 from ..resolve import addresses
 from ..resolve.device_names import bond_name, chassis_of
 from ..resolve.names import ErrorCollector, Loc, Names

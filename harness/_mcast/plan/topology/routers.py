@@ -11,11 +11,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.group_ranges import bounds
-from multicast_harness._internal.scenario.sections.network import Network, Router
-from multicast_harness._internal.scenario.sections.queriers import Querier
-from multicast_harness._internal.scenario.sections.routes import MulticastRoute
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.group_ranges import bounds
+from _mcast.scenario.sections.network import Network, Router
+from _mcast.scenario.sections.queriers import Querier
+from _mcast.scenario.sections.routes import MulticastRoute
 from ..resolve.device_names import interface_name
 from ..resolve.names import ErrorCollector, Loc
 from ..types.devices import PlanHost, PlanLink

@@ -18,7 +18,7 @@ import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
+from _mcast.scenario.sections.switch_tree import SwitchTree
 from ..resolve.device_names import chassis_of
 from ..resolve.reachability import breadth_first_search
 from ..types.devices import PlanLink

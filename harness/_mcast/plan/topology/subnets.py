@@ -12,7 +12,7 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..resolve.names import ErrorCollector
 
 if TYPE_CHECKING:

@@ -11,9 +11,9 @@ from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.site.link_rules import UNTAGGED, VlanMembership
+from _mcast.config.link_rules import UNTAGGED, VlanMembership
+from _mcast.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
+from _mcast.scenario.sections.switches import Switch
 from ..resolve.names import Loc
 from ..types.disconnections import DisconnectionKind
 

@@ -16,8 +16,8 @@ from collections import deque
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
-from multicast_harness._internal.site.tree_timers import port_delay_s
+from _mcast.config.tree_timers import port_delay_s
+from _mcast.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
 
 _RAPID_MAX_AGE_S = 6.0
 """Three times the hello time of 2 s."""

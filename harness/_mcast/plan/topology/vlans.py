@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.scenario.sections.switches import Switch, SwitchSettings
+from _mcast.scenario.sections.switches import Switch, SwitchSettings
 from ..resolve.device_names import chassis_of, domain_name
 from ..resolve.names import ErrorCollector, Loc, Names
 

@@ -12,10 +12,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.network import Link, Network
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.scenario.sections.vxlans import Vxlan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.network import Link, Network
+from _mcast.scenario.sections.switches import Switch
+from _mcast.scenario.sections.vxlans import Vxlan
 from ..resolve.names import ErrorCollector, Loc, Names, read_names
 from ..types.actions import Action, ActionKind
 from ..types.devices import PeerKind, PlanSwitch

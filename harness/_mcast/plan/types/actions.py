@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Address, Message
-from multicast_harness._internal.net.wire.pim import Hello
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.membership import Address, Message
+from _mcast.net.wire.pim import Hello
 from .by_protocol import NEITHER, ByProtocol
 from .connections import AddressMove
 from .devices import End, HostCommand, HostFiles, ImpairedEnd, PlanSwitch

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
+from _mcast.net.protocols.link_aggregation import HashPolicy
 from .devices import End
 from .optional import optional
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.source.duration import text as seconds
 from .impairment import format_bandwidth
 
 PACKET_BYTES = 1500

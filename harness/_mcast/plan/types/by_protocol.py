@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import Never, TypeVar
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.net.protocols.dialect import Dialect
 
 Value = TypeVar("Value")
 Held_co = TypeVar("Held_co", covariant=True)

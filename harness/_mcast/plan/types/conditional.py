@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from pathlib import PurePath
 
-from multicast_harness._internal.assumptions import Assumption
+from _mcast.assumptions import Assumption
 from .optional import optional
 
 

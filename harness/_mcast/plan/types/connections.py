@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.source.duration import text as seconds
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

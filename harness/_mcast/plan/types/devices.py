@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from enum import Enum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, solicited_node
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.site.linux_commands import LinuxCommand
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.net.protocols.dialect import Dialect, solicited_node
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.profiles import DataPlane
 from .booting import PlanInit
 from .by_protocol import NEITHER, ByProtocol
 from .filters import SwitchFilter

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Address
 from .by_protocol import NEITHER, ByProtocol
 from .optional import optional
 from .programs import ProgramCheck

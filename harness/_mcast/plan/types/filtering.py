@@ -11,10 +11,10 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address
 from itertools import product
 
-from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.frames import packet_from_frame
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
+from _mcast.net.protocols.firewall.packet_state import PacketState
+from _mcast.net.wire.membership import Address
 from ..resolve.addresses import mac_bytes
 from .filters import FilterKind, FilterRule, SwitchFilter
 from .live_ports import INNER_SUFFIX, by_interface

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.firewall.conditions import RangeCondition
+from _mcast.net.protocols.firewall.conditions import RangeCondition
 
 
 class FilterKind(Enum):

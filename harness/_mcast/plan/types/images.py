@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.image_sources import ImageSource
+from _mcast.image_sources import ImageSource
 from .optional import optional
 
 

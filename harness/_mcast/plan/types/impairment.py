@@ -11,10 +11,10 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from functools import cache
 
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy, hash_of
-from multicast_harness._internal.net.wire.dscp import format_dscp
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.scenario.values import split_vlan
+from _mcast.net.protocols.link_aggregation import HashPolicy, hash_of
+from _mcast.net.wire.dscp import format_dscp
+from _mcast.scenario.source.duration import text as seconds
+from _mcast.scenario.values import split_vlan
 from .optional import optional
 
 QUEUE_BYTES = 65536

@@ -16,11 +16,11 @@ from ipaddress import IPv4Interface, IPv6Interface
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.verdict.acceptance import Acceptance
+from _mcast.assumptions import Assumption
+from _mcast.errors import Problem
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.file_names import scenario_stem
+from _mcast.verdict.acceptance import Acceptance
 from .actions import INTERFACE_ACTIONS, Action, ActionKind, Forgery
 from .bonds import PlanBond
 from .bulk import PlanBulk

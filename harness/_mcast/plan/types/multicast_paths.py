@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from .model import Cast, Plan, PlanLink, PlanStream
 from .routing import stays_on_link

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from .devices import PlanHost, PlanLink
 from .optional import optional

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, exactly
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, UDP, VRRP
-from multicast_harness._internal.net.wire import mld
+from _mcast.net.protocols.firewall.conditions import Field, exactly
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, UDP, VRRP
+from _mcast.net.wire import mld
 from .filters import FilterRule
 
 _PROTOCOLS = {

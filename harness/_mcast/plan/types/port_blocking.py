@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from .actions import SPANNING_TREE_PREFIX, Action, ActionKind, PortBlock, notify_switches
 from .devices import BLOCKING_PORT, End, ImpairedEnd, PlanHost, PlanLink, PlanSwitch, Port

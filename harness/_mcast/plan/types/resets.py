@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from itertools import count
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.net.protocols.dialect import Dialect
 from .actions import INTERFACE_ACTIONS, Action, ActionKind
 from .devices import End
 from .model import Plan, PlanHost

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from enum import Enum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address
 
-from multicast_harness._internal.net.protocols.effects import SnoopingTable, SourceFilter, TableChange
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.effects import SnoopingTable, SourceFilter, TableChange
+from _mcast.net.wire.membership import Address
 from .optional import optional
 
 _LOCAL_NETWORK = IPv4Network("224.0.0.0/24")

@@ -6,9 +6,9 @@ import math
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast.net.wire.membership import Address
 from .optional import optional
 
 ROUNDING = 1e-6

@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Generic, TypedDict, TypeVar
 
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.sections.tools import ToolUse
+from _mcast.scenario.sections.timeline import Step
+from _mcast.scenario.sections.tools import ToolUse
 from ..resolve.names import ErrorCollector, Loc, Names
 from .devices import PlanHost
 from .implementations import Made

@@ -9,8 +9,8 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.wire.membership import Address
 from .implementations import Made
 from .streams import Cast as StreamCast
 from .streams import with_reply_ports

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.scenario.model import Scenario
+from _mcast.scenario.model import Scenario
 from ..resolve.names import ErrorCollector, Names
 from ..types.actions import COROSYNC_ACTIONS
 from ..types.devices import PlanHost

@@ -6,9 +6,9 @@ import math
 from dataclasses import replace
 from itertools import count
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.traffic import Bulk
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.traffic import Bulk
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.bulk import BulkPhase, PlanBulk
 from ..types.model import Plan

@@ -5,18 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.cluster_config.cmap import effective_node_id, literal_address
-from multicast_harness._internal.scenario.sections.cluster_options import ClusterLinkUse, KnetKeys
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.scenario.source.suggestions import closest
-from multicast_harness._internal.site.cluster import (
-    ClusterConfig,
-    ClusterNode,
-    KnetLink,
-    KnetSettings,
-    LinkMode,
-    Transport,
-)
+from _mcast.config.cluster import ClusterConfig, ClusterNode, KnetLink, KnetSettings, LinkMode, Transport
+from _mcast.scenario.cluster_config.cmap import effective_node_id, literal_address
+from _mcast.scenario.sections.cluster_options import ClusterLinkUse, KnetKeys
+from _mcast.scenario.sections.tools import CorosyncUse
+from _mcast.scenario.source.suggestions import closest
 from ..types.devices import PlanHost
 from ..types.tool_use import Use
 

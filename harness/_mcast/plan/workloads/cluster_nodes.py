@@ -6,7 +6,7 @@ from abc import ABC
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.source.duration import text as seconds
 from ..types.tools import PlanTool
 
 if TYPE_CHECKING:

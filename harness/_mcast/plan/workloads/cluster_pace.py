@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.net.protocols.knet.config import ping_timers
-from multicast_harness._internal.net.protocols.totem.packing import payload_capacity
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.config.cluster import Transport
+from _mcast.net.protocols.knet.config import ping_timers
+from _mcast.net.protocols.totem.packing import payload_capacity
 from ..types.impairment import FrameKind
 from ..types.implementations import Made
 from ..types.model import Plan

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.scenario.fields import Moment
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.sections.connections import Connections, Connects
+from _mcast.scenario.fields import Moment
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.sections.connections import Connections, Connects
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..types.connections import PlanConnections

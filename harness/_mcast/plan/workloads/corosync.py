@@ -11,17 +11,13 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 from typing import TYPE_CHECKING, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, TotemConfig
-from multicast_harness._internal.net.protocols.totem.group import PORT, message_port
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.site.cluster import (
-    KnetLink,
-    Times,
-    Transport,
-)
+from _mcast.config.cluster import KnetLink, Times, Transport
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, TotemConfig
+from _mcast.net.protocols.totem.group import PORT, message_port
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.totem import MULTICAST_HEADER
+from _mcast.scenario.source.duration import text as seconds
 from ..types.fencing import BOOT_S, PROXMOX_ROUND_S, STARTUP_GRACE_S, FencingKind, FencingPolicy
 from ..types.model import PlanStream
 from ..types.optional import optional
@@ -31,7 +27,7 @@ from .corosync_fields import CorosyncFields, NodeConfiguration
 from .probe_replies import build_reply_streams
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+    from _mcast.scenario.sections.tools import CorosyncUse
     from ..types.tool_use import Use
 
 _ROTATION_S = 1.0
@@ -51,7 +47,7 @@ TOKEN_BYTES = 72
 _PACKING = 10
 """The number of framing bytes that precede an application message inside a Totem packet."""
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+    from _mcast.scenario.sections.tools import CorosyncUse
     from ..types.tool_use import Use
 
 _MIN_MESSAGES_PER_S = 0.5

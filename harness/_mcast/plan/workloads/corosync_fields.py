@@ -4,14 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import (
-    KnetLink,
-    KnetSettings,
-    QuorumOptions,
-    Times,
-    Transport,
-)
+from _mcast.config.cluster import KnetLink, KnetSettings, QuorumOptions, Times, Transport
+from _mcast.net.wire.membership import Address
 from ..types.devices import PlanHost
 from ..types.optional import optional
 from .cluster_nodes import PlanClusterNodes

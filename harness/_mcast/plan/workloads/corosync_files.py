@@ -15,18 +15,15 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.cluster_config.cmap import effective_node_id
-from multicast_harness._internal.scenario.cluster_config.corosync_conf import examine
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import (
-    has_quorum_device,
-    unsafe_lines,
-)
-from multicast_harness._internal.scenario.cluster_config.sections import parse
-from multicast_harness._internal.scenario.sections.cluster_options import QuorumKeys
-from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, parse_hosts
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
+from _mcast.config.etc_hosts import HOSTS_FILE, parse_hosts
+from _mcast.scenario.cluster_config.cmap import effective_node_id
+from _mcast.scenario.cluster_config.corosync_conf import examine
+from _mcast.scenario.cluster_config.corosync_safety import has_quorum_device, unsafe_lines
+from _mcast.scenario.cluster_config.sections import parse
+from _mcast.scenario.sections.cluster_options import QuorumKeys
+from _mcast.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from ..settings.boot_files import read_boot_files
 from ..types.devices import PlanHost
 from ..types.implementations import Made

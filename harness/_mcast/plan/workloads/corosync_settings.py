@@ -12,19 +12,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.scenario.cluster_config.audit import audit
-from multicast_harness._internal.scenario.cluster_config.corosync_rejections import REJECTED, quorum_conflicts
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
-from multicast_harness._internal.site.cluster import (
-    ClusterConfig,
-    KnetSettings,
-    QuorumOptions,
-    Times,
-    Transport,
-)
+from _mcast.config.cluster import ClusterConfig, KnetSettings, QuorumOptions, Times, Transport
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.totem.group import group_of
+from _mcast.scenario.cluster_config.audit import audit
+from _mcast.scenario.cluster_config.corosync_rejections import REJECTED, quorum_conflicts
+from _mcast.scenario.cluster_config.read import read
+from _mcast.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from ..resolve.names import Loc
 from ..types.tool_use import Use
 from .cluster_links import match_nodes, node_ids, node_links, plan_links

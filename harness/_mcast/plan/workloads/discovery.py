@@ -6,16 +6,16 @@ import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.source.duration import text as seconds
 from ..types.model import Cast as StreamCast
 from ..types.model import PlanStream
 from .cluster_nodes import PlanClusterNodes, starts
 from .probe_replies import unicast_stream_number
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.sections.tools import DiscoveryUse
+    from _mcast.scenario.sections.tools import DiscoveryUse
     from ..types.tool_use import Use
 
 

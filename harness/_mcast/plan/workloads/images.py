@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import Scenario
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.name_matching import format_names
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import Scenario
 from ..resolve.names import ErrorCollector, Loc
 from ..types.conditional import AssumptionCondition, ConditionalAssumption
 from ..types.images import PlanImage

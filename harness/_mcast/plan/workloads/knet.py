@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.net.protocols.knet.config import TICK_S, first_tick_from, ping_timers
-from multicast_harness._internal.site.cluster import KnetLink, KnetSettings, Transport
+from _mcast.config.cluster import KnetLink, KnetSettings, Transport
+from _mcast.net.protocols.knet.config import TICK_S, first_tick_from, ping_timers
 
 if TYPE_CHECKING:
     from .corosync import PlanCorosync

@@ -6,13 +6,13 @@ import math
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.wire.membership import Address
 from ..types.model import PlanStream
 from ..types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.sections.tools import McfirstUse
+    from _mcast.scenario.sections.tools import McfirstUse
     from ..types.tool_use import Use
 
 _PERIOD_S = 1.0

@@ -6,16 +6,16 @@ import math
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.omping_config import DEFAULT_GROUPS, TransportMethod
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.omping_config import DEFAULT_GROUPS, TransportMethod
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.source.duration import text as seconds
 from ..types.model import PlanStream
 from ..types.tools import PlanTool
 from .probe_replies import build_reply_streams, reply_size
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.sections.tools import OmpingUse
+    from _mcast.scenario.sections.tools import OmpingUse
     from ..types.tool_use import Use
 
 _REPLY_SIZE = 69

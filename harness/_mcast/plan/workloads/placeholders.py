@@ -9,8 +9,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.source import closest
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.source import closest
 from ..resolve.device_names import interface_name
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.model import PlanHost

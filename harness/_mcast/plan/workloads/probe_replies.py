@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.cast import AnswerCast
 from ..types.model import Cast, Plan, PlanStream
 from ..types.tools import PlanTool
 

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence
+from _mcast.name_matching import format_names
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import Mapping, Node, Scalar, Sequence
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.model import PlanHost
 from ..types.programs import PlanProgram, substitute, text_of

@@ -6,14 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.scenario.sections.cluster_options import QuorumDeviceUse
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.site.cluster import (
-    ClusterConfig,
-    QuorumDevice,
-    QuorumOptions,
-)
+from _mcast.config.cluster import ClusterConfig, QuorumDevice, QuorumOptions
+from _mcast.scenario.sections.cluster_options import QuorumDeviceUse
+from _mcast.scenario.sections.tools import CorosyncUse
+from _mcast.scenario.strict import Strict
 from ..types.tool_use import Use
 from .cluster_links import find_interface
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction, Packet
-from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig, QuorumConfig
-from multicast_harness._internal.site.cluster import QuorumDevice, QuorumOptions
+from _mcast.config.cluster import QuorumDevice, QuorumOptions
+from _mcast.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, Packet
+from _mcast.net.protocols.quorum.config import DeviceConfig, QuorumConfig
 from ..path_firewalls import host_verdict
 from ..topology.next_hops import Routes
 from ..types.model import Plan, PlanHost

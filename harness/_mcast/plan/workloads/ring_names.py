@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, HostsEntry, effective_entries
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig, ClusterNode
+from _mcast.config.etc_hosts import HOSTS_FILE, HostsEntry, effective_entries
+from _mcast.scenario.sections.tools import CorosyncUse
 from ..types.tool_use import Use
 from .cluster_links import find_interface, match_nodes
 from .corosync_fields import CorosyncFields, ResolvedName

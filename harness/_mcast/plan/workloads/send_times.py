@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from hashlib import blake2b
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.fragments import packet_sizes
 from ..types.model import Cast, End, Plan, PlanStream
 
 _MAX_DELAY_S = 1.0

@@ -6,18 +6,18 @@ import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.omping_config import DEFAULT_GROUPS
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.ssmping import group_of
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.omping_config import DEFAULT_GROUPS
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import group_of
+from _mcast.scenario.source.duration import text as seconds
 from ..types.model import PlanStream
 from ..types.tools import PlanTool
 from .probe_replies import build_reply_streams, reply_size
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.sections.tools import AsmpingUse, SsmpingUse
+    from _mcast.scenario.sections.tools import AsmpingUse, SsmpingUse
     from ..types.tool_use import Use
 
 HOPS = 64

@@ -5,7 +5,7 @@ The registry maps the class that describes a tool in a scenario file to the clas
 
 from __future__ import annotations
 
-from multicast_harness._internal.scenario.sections.tools import (
+from _mcast.scenario.sections.tools import (
     AsmpingUse,
     CorosyncUse,
     DiscoveryUse,

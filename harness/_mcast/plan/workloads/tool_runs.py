@@ -11,11 +11,11 @@ from collections.abc import Iterable
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.sections.tools import ToolUse
-from multicast_harness._internal.scenario.sections.traffic import version_of
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.scenario.model import Scenario
+from _mcast.scenario.sections.timeline import Step
+from _mcast.scenario.sections.tools import ToolUse
+from _mcast.scenario.sections.traffic import version_of
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..types.devices import PlanHost

@@ -11,11 +11,11 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
-from multicast_harness._internal.scenario.sections.connections import Connections
-from multicast_harness._internal.scenario.sections.tools import ToolUse
-from multicast_harness._internal.scenario.sections.traffic import Bulk, Mesh, Stream, Traffic
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.net.protocols.firewall.packet import UDP, VRRP
+from _mcast.scenario.sections.connections import Connections
+from _mcast.scenario.sections.tools import ToolUse
+from _mcast.scenario.sections.traffic import Bulk, Mesh, Stream, Traffic
+from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..types.model import Cast, PlanStream

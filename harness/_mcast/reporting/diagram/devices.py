@@ -11,9 +11,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
-from multicast_harness._internal.plan.resolve.device_names import owner_of
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch, Port
+from _mcast.plan.resolve.device_names import owner_of
+from _mcast.plan.types.disconnections import DisconnectionKind
+from _mcast.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch, Port
 from .model import BADGE_SLOT, STATE_SLOT, STATUS_SLOT, BoxKind
 
 MAX_NODES = 400

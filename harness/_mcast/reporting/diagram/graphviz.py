@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.terminal import replace_unprintable
 from .model import Box, BoxKind, Diagram, DiagramLine
 
 _MAX_SIDE_BY_SIDE = 20

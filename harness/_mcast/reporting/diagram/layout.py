@@ -11,8 +11,8 @@ from dataclasses import replace
 from itertools import pairwise
 from math import ceil, inf, sqrt
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.plan.types.model import Plan
 from .channels import LANE, Bus, Channel, channel_of
 from .devices import MAX_NODES, Network, StateLabels, devices_of
 from .model import Box, BoxKind, Diagram, DiagramLine

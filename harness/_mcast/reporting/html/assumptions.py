@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from pathlib import PurePath
 
-from multicast_harness._internal.assumptions import (
+from _mcast.assumptions import (
     MAX_SHOWN,
     Assumption,
     AssumptionCode,
@@ -14,9 +14,9 @@ from multicast_harness._internal.assumptions import (
     merge_group,
     ranked_groups,
 )
-from multicast_harness._internal.engine.runner.folder import SOURCE
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.scenario.profiles.loader import load, names
+from _mcast.engine.runner.folder import SOURCE
+from _mcast.scenario.file_names import SUFFIXES
+from _mcast.scenario.profiles.loader import load, names
 
 _GENERIC_REASONS = {
     AssumptionKind.OBSERVED_FAULT: "the state of a node shows a fault",

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from multicast_harness._internal.analysis.explanation.model import HopKind
+from _mcast.analysis.explanation.model import HopKind
 from ..diagram.model import Diagram, Highlight, HighlightKind
 from ..diagram.svg import STYLE
 from ..summary import Summary

@@ -14,12 +14,12 @@ from base64 import b64encode
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 
-from multicast_harness._internal.analysis.explanation.text import hop_lines
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import ExitCode
+from _mcast.analysis.explanation.text import hop_lines
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.assumptions import Assumption
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.errors import ExitCode
 from ..results import STATES_BY_SEVERITY, Finding, Result
 from ..text import grid
 from ..text.assumptions import counted

@@ -22,13 +22,13 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any, TypeVar
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.filters import FilterKind
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.scenario.profiles.loader import is_file
+from _mcast.assumptions import Assumption
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.filters import FilterKind
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.file_names import scenario_stem
+from _mcast.scenario.profiles.loader import is_file
 from .vocabulary import is_allowed, is_generic_interface
 
 _NAMED_SECTIONS = {"ports": "port", "storm_control": "port", "acls": "name"}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.explanation.model import Explanation, HopKind
+from _mcast.analysis.explanation.model import Explanation, HopKind
 from ..diagram.model import Diagram, Highlight, HighlightKind
 
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 
 from markupsafe import Markup
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles.loader import load, names
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles.loader import load, names
 from ..diagram.layout import lay_out_state
 from ..diagram.model import GUESSED_PROFILE, Diagram, Highlight
 from ..diagram.svg import svg

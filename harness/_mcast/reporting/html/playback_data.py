@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
+from _mcast.analysis.observations.phrases import format_time
 from ..diagram.model import BADGE_SLOT, STATUS_SLOT, BoxKind, Diagram, DiagramLine
 from ..timeline.model import (
     ConditionInterval,

@@ -13,13 +13,13 @@ from pathlib import Path
 
 from markupsafe import Markup
 
-from multicast_harness._internal.analysis.explanation.text import contradiction_notes, format_hops
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.stored_runs import StoredRun, load
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.explanation.text import contradiction_notes, format_hops
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.stored_runs import StoredRun, load
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import Plan
 from ..diagram.layout import describe_period
 from ..diagram.model import Diagram
 from ..diagram.svg import STYLE, svg

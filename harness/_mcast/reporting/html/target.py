@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.output import OutputKind
+from _mcast.output import OutputKind
 
 PAGE = OutputKind(
     name="report written by mcast", mark='<meta name="generator" content="multicast-harness">', starts=(b"<",)

@@ -17,7 +17,7 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
+from _mcast.analysis.observations.phrases import format_time
 from ..text.terminal import count_verdicts
 from ..timeline.opening import summary_of
 from ..timeline.summary import proven_cause

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.verdicts.availability import merged
-from multicast_harness._internal.analysis.verdicts.model import Reception
+from _mcast.analysis.verdicts.availability import merged
+from _mcast.analysis.verdicts.model import Reception
 from ..diagram.model import Diagram
 from ..timeline.model import (
     Lane,

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
-from multicast_harness._internal.text import count
-from multicast_harness._internal.verdict.acceptance import PLACEHOLDER, Acceptance, unaccepted, used_entries
+from _mcast.assumptions import MAX_SHOWN, Assumption, summarize
+from _mcast.text import count
+from _mcast.verdict.acceptance import PLACEHOLDER, Acceptance, unaccepted, used_entries
 
 _INDENT = "    "
 

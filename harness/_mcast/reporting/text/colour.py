@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.model import Status
 
 _RED, _GREEN, _YELLOW = "31", "32", "33"
 _OF_STATUS = {Status.PASSED: _GREEN, Status.FAILED: _RED, Status.INCONCLUSIVE: _YELLOW}

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, assert_never
 
-from multicast_harness._internal.analysis.comparison.model import Agreement, Comparison, Difference
-from multicast_harness._internal.analysis.verdicts import phrases
+from _mcast.analysis.comparison.model import Agreement, Comparison, Difference
+from _mcast.analysis.verdicts import phrases
 
 _MORE_SHOWN = 3
 

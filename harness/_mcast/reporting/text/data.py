@@ -7,16 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from multicast_harness._internal.analysis.explanation import Explanation, Hop, lines
-from multicast_harness._internal.analysis.verdicts.judge import overall
-from multicast_harness._internal.analysis.verdicts.model import (
-    Matrix,
-    NodeFencing,
-    Verdict,
-    result_assumptions,
-)
-from multicast_harness._internal.plan.relevance import omitted_assumptions
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.explanation import Explanation, Hop, lines
+from _mcast.analysis.verdicts.judge import overall
+from _mcast.analysis.verdicts.model import Matrix, NodeFencing, Verdict, result_assumptions
+from _mcast.plan.relevance import omitted_assumptions
+from _mcast.plan.types.model import Plan
 
 
 def as_json(plan: Plan, verdicts: tuple[Verdict, ...]) -> dict[str, Any]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.analysis.verdicts.model import Matrix
+from _mcast.analysis.verdicts.model import Matrix
 
 MAX_SIZE = 16
 Paint = Callable[[str], str]

@@ -11,13 +11,13 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.review.model import Review
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.plan.relevance import omitted_assumptions
-from multicast_harness._internal.verdict.acceptance import Acceptance
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.review.model import Review
+from _mcast.errors import ExitCode, HostError
+from _mcast.plan.relevance import omitted_assumptions
+from _mcast.verdict.acceptance import Acceptance
 from .assumptions import accept_hint, block, counted
 from .data import as_json
 from .terminal import NOT_COMPARED, Compared, collect_notes, render, summary_line

@@ -12,14 +12,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.analysis.explanation.text import hop_lines
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.judge import overall
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.plan.types.model import ExpectTables, Plan
-from multicast_harness._internal.scenario.source.duration import format_elapsed
-from multicast_harness._internal.terminal import wrap_lines
-from multicast_harness._internal.text import count
+from _mcast.analysis.explanation.text import hop_lines
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.verdicts.judge import overall
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.plan.types.model import ExpectTables, Plan
+from _mcast.scenario.source.duration import format_elapsed
+from _mcast.terminal import wrap_lines
+from _mcast.text import count
 from . import grid
 from .colour import Painter
 

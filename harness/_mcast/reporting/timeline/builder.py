@@ -5,30 +5,30 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation import explain
-from multicast_harness._internal.analysis.explanation.changed_settings import describe_settings
-from multicast_harness._internal.analysis.explanation.model import Explanation
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.steps import configure_times, executed_steps
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
+from _mcast.analysis.explanation import explain
+from _mcast.analysis.explanation.changed_settings import describe_settings
+from _mcast.analysis.explanation.model import Explanation
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.explanation.steps import configure_times, executed_steps
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import (
     ClusterFormed,
     ClusterLink,
     ClusterLost,
     HostDisturbance,
     Record,
 )
-from multicast_harness._internal.analysis.observations.phrases import format_time, names
-from multicast_harness._internal.analysis.observations.program_log import format_output, format_status
-from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
-from multicast_harness._internal.analysis.verdicts.judge import overall
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict, result_assumptions
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.plan.relevance import depends_on_multicast
-from multicast_harness._internal.plan.resolve.device_names import owner_of
-from multicast_harness._internal.plan.types.model import Cast, PeerKind, Plan
-from multicast_harness._internal.plan.types.network_states import ChangedSetting
-from multicast_harness._internal.text import count
+from _mcast.analysis.observations.phrases import format_time, names
+from _mcast.analysis.observations.program_log import format_output, format_status
+from _mcast.analysis.verdicts.host_load import describe_aborts
+from _mcast.analysis.verdicts.judge import overall
+from _mcast.analysis.verdicts.model import Status, Verdict, result_assumptions
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.plan.relevance import depends_on_multicast
+from _mcast.plan.resolve.device_names import owner_of
+from _mcast.plan.types.model import Cast, PeerKind, Plan
+from _mcast.plan.types.network_states import ChangedSetting
+from _mcast.text import count
 from .conditions import conditions_of
 from .device_events import DeviceLogs
 from .model import Lane, LaneKind, RunTimeline, TimelineEvent, TimelineEventKind

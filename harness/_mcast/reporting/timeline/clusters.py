@@ -6,21 +6,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.explanation import Explanation, explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLink
-from multicast_harness._internal.analysis.verdicts.availability import SETTLING_S, Availability, Pause
-from multicast_harness._internal.analysis.verdicts.fencing import (
-    ClusterAssessment,
-    assess_cluster,
-    format_length,
-)
-from multicast_harness._internal.analysis.verdicts.judge import judge_history
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.phrases import elapsed
-from multicast_harness._internal.plan.types.expected import Origin
-from multicast_harness._internal.plan.types.model import Cast, ExpectCluster
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.analysis.explanation import Explanation, explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterLink
+from _mcast.analysis.verdicts.availability import SETTLING_S, Availability, Pause
+from _mcast.analysis.verdicts.fencing import ClusterAssessment, assess_cluster, format_length
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.analysis.verdicts.phrases import elapsed
+from _mcast.plan.types.expected import Origin
+from _mcast.plan.types.model import Cast, ExpectCluster
+from _mcast.plan.workloads.corosync import PlanCorosync
 from .model import ClusterTimeline
 from .spans import MembershipSpan, merge_spans
 from .summary import format_names

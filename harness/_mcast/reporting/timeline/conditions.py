@@ -11,24 +11,16 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from multicast_harness._internal.analysis.explanation.network_state import (
-    DirectedLink,
-    NetworkState,
-    format_end,
-)
-from multicast_harness._internal.analysis.explanation.steps import (
-    BLOCKED_BY_TREE,
-    configure_times,
-    find_power_losses,
-)
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.topology.links import host_cable, link_cable
-from multicast_harness._internal.plan.types.devices import MemberState
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from multicast_harness._internal.plan.types.live_ports import PortStatus, by_interface
-from multicast_harness._internal.plan.types.model import ActionKind, End
-from multicast_harness._internal.plan.types.outages import find_interface_faults, find_outages
+from _mcast.analysis.explanation.network_state import DirectedLink, NetworkState, format_end
+from _mcast.analysis.explanation.steps import BLOCKED_BY_TREE, configure_times, find_power_losses
+from _mcast.analysis.observations.history import History
+from _mcast.plan.resolve.device_names import chassis_of
+from _mcast.plan.topology.links import host_cable, link_cable
+from _mcast.plan.types.devices import MemberState
+from _mcast.plan.types.impairment import FrameKind, Impairment
+from _mcast.plan.types.live_ports import PortStatus, by_interface
+from _mcast.plan.types.model import ActionKind, End
+from _mcast.plan.types.outages import find_interface_faults, find_outages
 from .model import Condition, ConditionInterval
 
 _Finding = tuple[Condition, str]

@@ -6,10 +6,10 @@ import math
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import describe_change
-from multicast_harness._internal.analysis.observations.switch_log import Event as Logged
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.observations.model import Igmp, Mode, TableUpdate
+from _mcast.analysis.observations.phrases import describe_change
+from _mcast.analysis.observations.switch_log import Event as Logged
 from .model import StateInterval, SwitchStateKind, TimelineEvent, TimelineEventKind
 
 _TABLES = {

@@ -11,9 +11,9 @@ import math
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.analysis.explanation.model import Explanation
-from multicast_harness._internal.analysis.verdicts.model import Reception, Status, Verdict
-from multicast_harness._internal.assumptions import Assumption
+from _mcast.analysis.explanation.model import Explanation
+from _mcast.analysis.verdicts.model import Reception, Status, Verdict
+from _mcast.assumptions import Assumption
 from ..summary import Summary
 from .spans import MembershipSpan
 

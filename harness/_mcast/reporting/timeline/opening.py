@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.engine.model.limits import refusals
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
-from multicast_harness._internal.verdict.acceptance import unaccepted
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.engine.model.limits import refusals
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.plan.types.model import ExpectCluster, Plan
+from _mcast.verdict.acceptance import unaccepted
 from ..summary import Summary
 from .model import Condition, ConditionInterval, RunTimeline
 from .sentences import as_sentence, join_sentences

@@ -5,15 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.analysis.observations.cluster_startup import count_startup_messages
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.observations.spans import Spans, normalise, subtract
-from multicast_harness._internal.analysis.verdicts import pairs as judged
-from multicast_harness._internal.analysis.verdicts.model import Reception
-from multicast_harness._internal.analysis.verdicts.pairs import Part
-from multicast_harness._internal.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from _mcast.analysis.observations.cluster_startup import count_startup_messages
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.analysis.observations.spans import Spans, normalise, subtract
+from _mcast.analysis.verdicts import pairs as judged
+from _mcast.analysis.verdicts.model import Reception
+from _mcast.analysis.verdicts.pairs import Part
+from _mcast.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
+from _mcast.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
 from .model import PairTimeline, ReceptionInterval
 
 _LOST = re.compile(rb"\0+")

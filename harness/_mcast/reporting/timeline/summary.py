@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from multicast_harness._internal.analysis.explanation.model import Explanation
-from multicast_harness._internal.analysis.observations.phrases import format_time, names
-from multicast_harness._internal.analysis.verdicts.model import Reception, Status, Verdict
-from multicast_harness._internal.analysis.verdicts.phrases import elapsed
-from multicast_harness._internal.plan.types.model import ExpectProgram, ExpectTables
-from multicast_harness._internal.text import join_names
+from _mcast.analysis.explanation.model import Explanation
+from _mcast.analysis.observations.phrases import format_time, names
+from _mcast.analysis.verdicts.model import Reception, Status, Verdict
+from _mcast.analysis.verdicts.phrases import elapsed
+from _mcast.plan.types.model import ExpectProgram, ExpectTables
+from _mcast.text import join_names
 from .model import PairTimeline, ReceptionInterval
 from .transitions import ReceptionChange
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.phrases import names
-from multicast_harness._internal.analysis.verdicts.model import Reception
+from _mcast.analysis.observations.phrases import names
+from _mcast.analysis.verdicts.model import Reception
 from .model import PairTimeline, TimelineEvent, TimelineEventKind
 
 _RANKS = {Reception.NOTHING: 0, Reception.SOME: 1, Reception.ALL: 2}

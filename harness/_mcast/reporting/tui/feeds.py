@@ -11,15 +11,15 @@ import time
 from pathlib import Path
 from typing import Protocol
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Ended, Record
-from multicast_harness._internal.analysis.observations.record import FILE_NAME, Reader
-from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
-from multicast_harness._internal.engine.runner.folder import is_locked
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Ended, Record
+from _mcast.analysis.observations.record import FILE_NAME, Reader
+from _mcast.engine.runner.events import Event, PhaseEntered
+from _mcast.engine.runner.folder import is_locked
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.plan.types.model import Plan
 from ..timeline.builder import build_timeline, timeline_from_history
 from ..timeline.model import RunTimeline
 

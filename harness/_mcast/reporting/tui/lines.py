@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.terminal import replace_unprintable
 from ..timeline.model import RunTimeline, TimelineEvent, TimelineEventKind
 
 _SETTLES_S = 5.0

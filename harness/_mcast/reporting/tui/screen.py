@@ -14,8 +14,8 @@ from rich.progress_bar import ProgressBar
 from rich.table import Table
 from rich.text import Text
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.model import Matrix
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.verdicts.model import Matrix
 from ..text import grid
 from ..timeline.model import RunTimeline, TimelineEventKind
 from .lines import line, printable

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.verdicts.model import Matrix, Reception
-from multicast_harness._internal.plan.resolve.device_names import owner_of
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.verdicts.model import Matrix, Reception
+from _mcast.plan.resolve.device_names import owner_of
+from _mcast.plan.types.model import Plan
 from ..timeline.model import PairTimeline, RunTimeline, StateInterval, SwitchStateKind, TimelineEvent
 from ..timeline.summary import format_names
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 
 from rich.live import Live
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.terminal import raw_output
+from _mcast.plan.types.model import Plan
+from _mcast.terminal import raw_output
 from ..timeline.model import RunTimeline
 from .feeds import Feed
 from .keyboard import Key, Keyboard

@@ -13,19 +13,11 @@ from ipaddress import ip_address
 from pathlib import Path
 from xml.parsers import expat
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.net.protocols.totem.group import PORT
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import (
-    ClusterConfig,
-    ClusterNode,
-    Program,
-    QuorumOptions,
-    Ring,
-    Times,
-    Transport,
-)
-from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, find_key, key_names
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, QuorumOptions, Ring, Times, Transport
+from _mcast.config.corosync_keys import CMAN_ROOT, find_key, key_names
+from _mcast.errors import Problem, ScenarioError
+from _mcast.net.protocols.totem.group import PORT
+from _mcast.net.wire.membership import Address
 from ..source.reader import MAX_DEPTH
 from ..source.suggestions import closest
 from .cmap import or_default, read_times, with_group

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, KeyUse, find_key
+from _mcast.config.corosync_keys import CMAN_ROOT, KeyUse, find_key
 from .cluster_conf import Element
 from .gaps import REPEATED, SECOND_LINK, Audit, Gap, Setting, quote, setting_gap
 

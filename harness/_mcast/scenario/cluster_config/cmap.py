@@ -12,9 +12,7 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.site.cluster import (
+from _mcast.config.cluster import (
     ClusterConfig,
     ClusterNode,
     KnetLink,
@@ -26,13 +24,9 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
-from multicast_harness._internal.site.corosync_keys import (
-    NETWORK_SECTIONS,
-    Trait,
-    has_trait,
-    key_names,
-    split_key,
-)
+from _mcast.config.corosync_keys import NETWORK_SECTIONS, Trait, has_trait, key_names, split_key
+from _mcast.net.addresses import try_parse
+from _mcast.net.protocols.totem.group import group_of
 from .sections import ConfigEntry, Section
 
 Cmap = Mapping[str, ConfigEntry]

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import AssumptionKind
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.corosync_keys import KeyUse, find_key
+from _mcast.assumptions import AssumptionKind
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.config.corosync_keys import KeyUse, find_key
 from .cmap import Cmap, effective_node_id, flatten, link_number, text
 from .corosync_rejections import is_votequorum
 from .gaps import Audit, Gap, Setting, quote, setting_gap

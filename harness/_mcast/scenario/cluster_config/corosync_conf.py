@@ -7,18 +7,11 @@ from dataclasses import replace
 from ipaddress import ip_address
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.net.protocols.totem.group import PORT
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import (
-    MAX_LINKS,
-    ClusterConfig,
-    ClusterNode,
-    Program,
-    Times,
-    Transport,
-)
-from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, ONLY_KNET, key_names
+from _mcast.config.cluster import MAX_LINKS, ClusterConfig, ClusterNode, Program, Times, Transport
+from _mcast.config.corosync_keys import NETWORK_SECTIONS, ONLY_KNET, key_names
+from _mcast.errors import Problem, ScenarioError
+from _mcast.net.protocols.totem.group import PORT
+from _mcast.net.wire.membership import Address
 from ..source.suggestions import closest
 from .cmap import (
     Cmap,

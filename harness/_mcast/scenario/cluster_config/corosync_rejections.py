@@ -9,22 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
-from multicast_harness._internal.site.cluster import (
-    MAX_LINKS,
-    ClusterConfig,
-    QuorumOptions,
-    Transport,
-)
-from multicast_harness._internal.site.corosync_keys import (
-    ONLY_KNET,
-    Key,
-    KeyUse,
-    find_key,
-    key_names,
-    split_key,
-)
+from _mcast.config.cluster import MAX_LINKS, ClusterConfig, QuorumOptions, Transport
+from _mcast.config.corosync_keys import ONLY_KNET, Key, KeyUse, find_key, key_names, split_key
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
 from ..source.suggestions import closest
 from .cmap import Cmap, entries, integer, link_number, literal_address, text
 from .sections import ConfigEntry, Section

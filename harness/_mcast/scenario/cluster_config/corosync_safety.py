@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, key_names
+from _mcast.config.corosync_keys import HEADER, Trait, has_trait, key_names
 
 LAB_SETTINGS = {
     "logging": {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no", "blackbox": "off"},

@@ -10,8 +10,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program
-from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, key_names
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Program
+from _mcast.config.corosync_keys import CMAN_ROOT, key_names
 from .cluster_conf import elements
 from .cmap import flatten, link_number
 from .old_versions import CURRENT_VERSION, for_version

@@ -6,9 +6,9 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.assumptions import AssumptionKind
-from multicast_harness._internal.site.cluster import ClusterNode
-from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, KeyUse, find_key, key_names
+from _mcast.assumptions import AssumptionKind
+from _mcast.config.cluster import ClusterNode
+from _mcast.config.corosync_keys import NETWORK_SECTIONS, KeyUse, find_key, key_names
 from ..source.suggestions import closest
 
 SECOND_LINK = "only the first link of the cluster is modelled"

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from _mcast.config.cluster import ClusterConfig, Program, Transport
+from _mcast.errors import Problem
 from . import cmap
 from .audit import audit
 from .corosync_rejections import corosync_3_conflicts, is_for_corosync_2, needs_corosync_3

@@ -7,8 +7,8 @@ from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.site.cluster import ClusterConfig
+from _mcast.config.cluster import ClusterConfig
+from _mcast.errors import Problem, ScenarioError
 from ..source.decoding import decode, normalise_pasted_text
 from . import cluster_conf, corosync_conf
 

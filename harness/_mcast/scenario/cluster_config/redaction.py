@@ -13,9 +13,9 @@ from functools import lru_cache
 from html import escape
 from pathlib import Path
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.secrets import HIDDEN, redact
-from multicast_harness._internal.site.corosync_keys import ANY, CMAN_ROOT, Trait, has_trait, key_names
+from _mcast.config.corosync_keys import ANY, CMAN_ROOT, Trait, has_trait, key_names
+from _mcast.errors import ScenarioError
+from _mcast.secrets import HIDDEN, redact
 from .cluster_conf import Element, elements
 from .read import normalise
 from .sections import ConfigEntry, Section, parse

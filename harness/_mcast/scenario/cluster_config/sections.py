@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem
+from _mcast.errors import Problem
 from ..source.reader import MAX_DEPTH
 
 MAX_LINE_BYTES = 510

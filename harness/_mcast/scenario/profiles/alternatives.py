@@ -7,7 +7,7 @@ from dataclasses import replace
 from enum import Enum
 from typing import Any
 
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
+from _mcast.net.protocols.snooping_config import HeaderCheck
 from .inheritance import derive_profile
 from .loader import QUERIER, SETTINGS
 from .model import DERIVED, Profile

@@ -14,7 +14,7 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 from typing import Any
 
-from multicast_harness._internal.net.protocols.querier_times import update_derived
+from _mcast.net.protocols.querier_times import update_derived
 from .model import DERIVED, Profile, Provenance
 
 _NO_ADDRESS = IPv4Address(0)

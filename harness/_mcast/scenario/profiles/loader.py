@@ -20,9 +20,9 @@ from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
+from _mcast.errors import Problem, ScenarioError
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
     HeaderCheck,

@@ -13,9 +13,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import (
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
     HeaderCheck,
@@ -23,7 +23,7 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     RelayTo,
     TopologyChange,
 )
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 
 Value = bool | int | float | str | tuple[str, ...]
 """The value of a profile setting. A choice is represented by the keyword used in the profile file."""

@@ -6,8 +6,8 @@ lists the assumptions that the author has reviewed.
 
 from pydantic import ConfigDict, Field, field_validator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.verdict.acceptance import Acceptance
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast.verdict.acceptance import Acceptance
 from ..strict import Strict
 
 

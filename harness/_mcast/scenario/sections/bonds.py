@@ -11,7 +11,7 @@ from typing import Self
 
 from pydantic import Field, ValidationInfo, field_validator, model_validator
 
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
+from _mcast.net.protocols.link_aggregation import HashPolicy
 from ..fields import AnyAddresses, Duration, Names
 from ..strict import Strict
 

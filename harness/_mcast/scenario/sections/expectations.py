@@ -8,7 +8,7 @@ from pydantic import BeforeValidator, Discriminator, Field, GetJsonSchemaHandler
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.net.protocols.dialect import Dialect
 from ..fields import (
     Audience,
     Between,

@@ -10,9 +10,9 @@ from typing import Annotated, Literal, Self
 
 from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import IgnoredQuery
+from _mcast.net.wire.membership import Address
 from ..fields import AnyAddress, AnyAddresses, DeviceName, Duration, Group, Length, Mac, OnOff, TimeExpression
 from ..strict import Strict
 from ..values import parse_words

@@ -4,7 +4,7 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.image_sources import ImageSource, SourceKind
+from _mcast.image_sources import ImageSource, SourceKind
 from ..fields import DeviceName, Name, Texts
 from ..strict import Strict
 

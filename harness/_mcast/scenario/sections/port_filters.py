@@ -6,8 +6,8 @@ from typing import Annotated, Any, Literal, Self
 
 from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
-from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
+from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
 from ..fields import VlanId
 from ..strict import Strict
 

@@ -7,7 +7,7 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 
 from pydantic import Field, Tag
 
-from multicast_harness._internal.errors import ScenarioError
+from _mcast.errors import ScenarioError
 from ..dscp import Dscp
 from ..fields import DeviceName, Duration, Group, HostSelection, Length, Moment, OnOff, Rate, TimeExpression
 from ..patterns import Patterned, shape_of

@@ -6,7 +6,7 @@ from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import Discriminator, Field, Tag, model_validator
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..dscp import Dscp
 from ..fields import Bandwidth, DeviceName, Group, HostSelection, Length, Moment, Rate, TimeExpression
 from ..groups import Groups, parse_groups

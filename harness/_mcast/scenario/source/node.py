@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import assert_never
 
-from multicast_harness._internal.errors import Problem
+from _mcast.errors import Problem
 
 ScalarValue = str | int | float | bool | None
 Data = ScalarValue | list["Data"] | dict[str, "Data"]

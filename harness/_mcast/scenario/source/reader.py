@@ -18,8 +18,8 @@ from pathlib import Path
 
 import yaml
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.terminal import strip_controls
+from _mcast.errors import Problem, ScenarioError
+from _mcast.terminal import strip_controls
 from .decoding import OPENING, closing, decode, describe_unclosed_quote, normalise_pasted_text, unquoted
 from .node import FilePosition, Mapping, Node, Scalar, ScalarValue, Sequence
 

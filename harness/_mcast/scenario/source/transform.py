@@ -12,7 +12,7 @@ from collections.abc import Sequence as AnySequence
 from dataclasses import replace
 from typing import assert_never
 
-from multicast_harness._internal.errors import Problem, ScenarioError
+from _mcast.errors import Problem, ScenarioError
 from .node import Mapping, Node, Scalar, ScalarValue, Sequence
 from .suggestions import closest
 

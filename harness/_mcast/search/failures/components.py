@@ -12,16 +12,16 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import combinations
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.topology.aggregates import Aggregate, AggregateMember
-from multicast_harness._internal.plan.topology.links import Cable, host_cables, link_cable
-from multicast_harness._internal.plan.types.model import End, PeerKind
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.bonds import BondMode
-from multicast_harness._internal.scenario.source import Data
-from .failure_types import Failure, FailureKind, StepData
-from .site import AuditedNetwork, ResolvedScenario
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.resolve.device_names import chassis_of, owner_of
+from _mcast.plan.topology.aggregates import Aggregate, AggregateMember
+from _mcast.plan.topology.links import Cable, host_cables, link_cable
+from _mcast.plan.types.model import End, PeerKind
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.bonds import BondMode
+from _mcast.scenario.source import Data
+from .model import Failure, FailureKind, StepData
+from .network import AuditedNetwork, ResolvedScenario
 
 _TRANSMIT_BALANCING = (
     "a bond in mode {mode} also transmits on its standby members, but the model uses only the active member"

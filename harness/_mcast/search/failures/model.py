@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from multicast_harness._internal.scenario.source import Data
+from _mcast.scenario.source import Data
 
 StepData = dict[str, Data]
 """A timeline step in the syntax of a scenario file, without its time."""

@@ -6,19 +6,19 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.link_aggregation import SLOW_TIMEOUT_S
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.plan.build import build, build_network
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.testing.trial import Edit, duration, edited
-from .failure_types import Failure
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.link_aggregation import SLOW_TIMEOUT_S
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.build import build, build_network
+from _mcast.plan.topology.network import PlannedNetwork
+from _mcast.plan.types.fencing import FencingKind, FencingPolicy
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.cluster_config.old_versions import OLD_TOKEN_MS
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import Data
+from _mcast.testing.trial import Edit, duration, edited
+from .model import Failure
 
 _CONSENSUS_FACTOR = 1.2
 _FORMATION_S = 15.0

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.engine.common.programs import TimeStalledError
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.scenario.model import Environment
+from _mcast.engine.common.programs import TimeStalledError
+from _mcast.errors import HostError
+from _mcast.scenario.model import Environment
 from .schedule import Trial
 
 

@@ -7,27 +7,27 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.common.programs import default_settings
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ArgumentError, ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.types import expected
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.programs import ProgramCheck
+from _mcast.reporting.text.terminal import render
+from _mcast.scenario.file_names import SUFFIX
+from _mcast.scenario.loader import LoadedVariant, load, revise_variant
+from _mcast.scenario.model import Environment
+from _mcast.scenario.source import APPENDED, Mapping, merge, parse, to_data
+from _mcast.scenario.variant_merging import BASE
+from _mcast.testing.scenario_data import BlockList, dump_scenario, with_auto_backend
+from _mcast.testing.trial import duration
 from multicast_harness import shipped
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.common.programs import default_settings
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ArgumentError, ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types import expected
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.programs import ProgramCheck
-from multicast_harness._internal.reporting.text.terminal import render
-from multicast_harness._internal.scenario.file_names import SUFFIX
-from multicast_harness._internal.scenario.loader import LoadedVariant, load, revise_variant
-from multicast_harness._internal.scenario.model import Environment
-from multicast_harness._internal.scenario.source import APPENDED, Mapping, merge, parse, to_data
-from multicast_harness._internal.scenario.variant_merging import BASE
-from multicast_harness._internal.testing.scenario_data import BlockList, dump_scenario, with_auto_backend
-from multicast_harness._internal.testing.trial import duration
 from .baseline import run_baseline
 from .schedule import Schedule, Trial, save_schedule, timeline
 from .space import Faults, FaultSpace

@@ -15,10 +15,10 @@ from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from multicast_harness._internal.engine.batch.processes import answers_to_stream
-from multicast_harness._internal.engine.common.programs import TimeStalledError
-from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError, LabError
-from multicast_harness._internal.text import count
+from _mcast.engine.batch.processes import answers_to_stream
+from _mcast.engine.common.programs import TimeStalledError
+from _mcast.errors import ArgumentError, HarnessError, HostError, LabError
+from _mcast.text import count
 from .result import MAX_SKIPS_PER_RUN, SearchResult
 from .schedule import Fault, Schedule, Trial
 from .space import FaultSpace

@@ -18,19 +18,14 @@ from typing import Any
 import pytest
 from pydantic import TypeAdapter, ValidationError
 
-from multicast_harness._internal.engine.common.programs import (
-    DATE_VARIABLE,
-    StartProgram,
-    TimeStalledError,
-    default_settings,
-)
-from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import ArgumentError, HostError
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import Environment
-from multicast_harness._internal.scenario.source.decoding import decode
-from multicast_harness._internal.testing.fixture import Lab, LabFailure, Node, Program, open_lab
+from _mcast.engine.common.programs import DATE_VARIABLE, StartProgram, TimeStalledError, default_settings
+from _mcast.engine.runner.paths import relative_path
+from _mcast.errors import ArgumentError, HostError
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import Environment
+from _mcast.scenario.source.decoding import decode
+from _mcast.testing.fixture import Lab, LabFailure, Node, Program, open_lab
 from .baseline import run_baseline
 from .schedule import Fault, Schedule, Trial, save_schedule
 from .space import Faults, FaultSpace

@@ -8,15 +8,15 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.reporting.text.assumptions import block
-from multicast_harness._internal.scenario.model import Environment
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.text import count
-from multicast_harness._internal.verdict import decide
-from multicast_harness._internal.verdict.acceptance import Acceptance, unaccepted
+from _mcast.assumptions import Assumption
+from _mcast.errors import ExitCode
+from _mcast.name_matching import format_names
+from _mcast.reporting.text.assumptions import block
+from _mcast.scenario.model import Environment
+from _mcast.scenario.source.duration import text as seconds
+from _mcast.text import count
+from _mcast.verdict import decide
+from _mcast.verdict.acceptance import Acceptance, unaccepted
 from .schedule import Schedule, Trial, timeline
 from .space import KINDS, FaultSpace
 

@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import write_error
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.scenario.model import Environment
-from multicast_harness._internal.testing.trial import duration
+from _mcast.assumptions import Assumption
+from _mcast.errors import write_error
+from _mcast.files import write_atomically
+from _mcast.scenario.model import Environment
+from _mcast.testing.trial import duration
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, order=True)

@@ -10,17 +10,17 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
-from multicast_harness._internal.errors import ArgumentError, ScenarioError
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.build import build_network
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, read_names
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.flow_style import flow
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import closest, parse
-from ..audit.failure_types import Failure, FailureKind
-from ..audit.failures import SiteComponents
-from ..audit.site import ResolvedScenario
+from _mcast.errors import ArgumentError, ScenarioError
+from _mcast.name_matching import format_names
+from _mcast.plan.build import build_network
+from _mcast.plan.resolve.names import ErrorCollector, read_names
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.flow_style import flow
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import closest, parse
+from ..failures.components import SiteComponents
+from ..failures.model import Failure, FailureKind
+from ..failures.network import ResolvedScenario
 from .schedule import Fault, Schedule
 
 KINDS = {

@@ -16,12 +16,12 @@ from itertools import count
 from random import Random
 from typing import Any, TypeVar
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Send
-from multicast_harness._internal.net.protocols.listening import frames
-from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6, pim, probe
-from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Message, Report
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Send
+from _mcast.net.protocols.listening import frames
+from _mcast.net.wire import ethernet, ipv4, ipv6, pim, probe
+from _mcast.net.wire.checksum import checksum, pseudo_header
+from _mcast.net.wire.membership import Address, ControlFrame, Message, Report
 
 _Result = TypeVar("_Result")
 Experiment = Generator[float, None, _Result]

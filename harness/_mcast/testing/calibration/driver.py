@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort, receive_frames
-from multicast_harness._internal.engine.netns.external.survey import Survey
-from multicast_harness._internal.errors import HarnessError
+from _mcast.engine.netns.external.ports import ExternalPort, receive_frames
+from _mcast.engine.netns.external.survey import Survey
+from _mcast.errors import HarnessError
 from .procedure import Procedure
 
 _PROGRESS_INTERVAL_S = 1.0

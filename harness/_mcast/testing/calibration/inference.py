@@ -10,9 +10,9 @@ import statistics
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, HeaderCheck
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.scenario.profiles.model import Profile, Value
+from _mcast.net.protocols.snooping_config import FloodUntil, HeaderCheck
+from _mcast.net.wire.membership import Query
+from _mcast.scenario.profiles.model import Profile, Value
 from .bench import LEARNING_S
 from .observations import IGNORED_QUERIES, Observations, Role, Round, Trial
 from .timers import TIMER_SLACK, Bounds, Timers

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from enum import Enum, Flag, auto
 from itertools import permutations
 
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.net.wire.membership import Query
+from _mcast.net.protocols.snooping_config import HeaderCheck
+from _mcast.net.wire.membership import Query
 from .bench import Change, Received
 
 IGNORED_QUERIES = (

@@ -15,8 +15,8 @@ from ipaddress import IPv4Address
 from itertools import permutations
 from typing import Any, TypeVar
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Address, Query
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Address, Query
 from .bench import Bench, Experiment, InconclusiveError
 from .observations import (
     IGNORED_QUERIES,

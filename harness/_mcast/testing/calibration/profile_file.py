@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import date
 
-from multicast_harness._internal.scenario.profiles.alternatives import format_value
-from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS, on_off
-from multicast_harness._internal.scenario.profiles.model import Profile, Value
+from _mcast.scenario.profiles.alternatives import format_value
+from _mcast.scenario.profiles.loader import QUERIER, SETTINGS, on_off
+from _mcast.scenario.profiles.model import Profile, Value
 from .inference import Finding
 
 _SECTION = "querier_defaults."

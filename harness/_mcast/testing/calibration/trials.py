@@ -21,10 +21,10 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
-from multicast_harness._internal.net.wire.membership import (
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import HeaderCheck
+from _mcast.net.wire import ethernet, ipv4, ipv6
+from _mcast.net.wire.membership import (
     Address,
     GroupRecord,
     Leave,

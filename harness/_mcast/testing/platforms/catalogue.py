@@ -11,12 +11,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from string import Template
 
-from multicast_harness._internal.engine.common.base import Backend
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.output import write_output
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles import Profile
+from _mcast.engine.common.base import Backend
+from _mcast.errors import Problem, ScenarioError
+from _mcast.output import write_output
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles import Profile
 
 FOLDER = Path(__file__).parent
 SPEEDS = (100.0, 30.0, 20.0, 10.0, 5.0, 2.0, 1.0)

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, Record
-from multicast_harness._internal.plan.types.model import ActionKind, PeerKind, Plan, PlanStream
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp, Record
+from _mcast.plan.types.model import ActionKind, PeerKind, Plan, PlanStream
 
 TOLERANCE_S = 15.0
 """The time resolution of a platform test summary, in seconds.

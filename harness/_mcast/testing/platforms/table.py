@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.profiles import Profile
+from _mcast.scenario.profiles import Profile
 from .catalogue import SITUATIONS
 
 HEADINGS = tuple(heading for situation in SITUATIONS for heading in situation.headings)

@@ -15,14 +15,14 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from _mcast.engine.locks import try_lock
+from _mcast.engine.runner.load import expected_real_s
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.paths import relative_path
+from _mcast.files import write_atomically
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.source.decoding import decode
 from multicast_harness import shipped
-from multicast_harness._internal.engine.locks import try_lock
-from multicast_harness._internal.engine.runner.load import expected_real_s
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.source.decoding import decode
 
 MAX_ENTRIES = 10_000
 """The maximum number of entries in the durations file.

@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree as ET
 
-from multicast_harness._internal.output import OutputKind
-from multicast_harness._internal.reporting.text.assumptions import block
+from _mcast.output import OutputKind
+from _mcast.reporting.text.assumptions import block
 from .record import RunResult
 
 KIND = OutputKind(name="JUnit file", mark="<testsuite", starts=(b"<",))

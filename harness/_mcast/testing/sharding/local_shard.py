@@ -9,7 +9,7 @@ import hashlib
 from collections.abc import Mapping
 from pathlib import Path
 
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.plan.types.model import Plan
 from .durations import Durations
 from .messages import overwritten_failures
 from .partition import Shard, partition_by_duration

@@ -11,9 +11,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.results import Result
-from multicast_harness._internal.scenario.file_names import scenario_stem
+from _mcast.errors import ExitCode
+from _mcast.reporting.results import Result
+from _mcast.scenario.file_names import scenario_stem
 from .messages import overwritten_failures, scenarios
 from .partition import Shard, ShardAssignment
 from .record import Record, RunResult, Settings

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from multicast_harness._internal.text import abbreviate
+from _mcast.text import abbreviate
 
 _MAX_NAMED = 3
 

@@ -17,13 +17,13 @@ from pathlib import Path
 from typing import Any
 
 import multicast_harness
-from multicast_harness._internal.engine.runner.folder import TESTS_FOLDER
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError, write_error
-from multicast_harness._internal.reporting.html.grid import result_of
-from multicast_harness._internal.reporting.results import STATES_BY_SEVERITY, Result, result_from_data
-from multicast_harness._internal.reporting.text import outcomes
-from multicast_harness._internal.scenario.source.decoding import decode
+from _mcast.engine.runner.folder import TESTS_FOLDER
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.errors import ExitCode, Problem, ScenarioError, write_error
+from _mcast.reporting.html.grid import result_of
+from _mcast.reporting.results import STATES_BY_SEVERITY, Result, result_from_data
+from _mcast.reporting.text import outcomes
+from _mcast.scenario.source.decoding import decode
 from .durations import total_duration_s
 from .partition import Shard, ShardAssignment
 from .walk import walk

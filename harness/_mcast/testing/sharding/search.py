@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.folder import PLAN
-from multicast_harness._internal.errors import ScenarioError
+from _mcast.engine.runner.folder import PLAN
+from _mcast.errors import ScenarioError
 from .record import NAME, PENDING, Record, read
 from .walk import walk
 

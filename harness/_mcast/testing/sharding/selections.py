@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.errors import ExitCode
+from _mcast.errors import ExitCode
 from .partition import Shard
 from .record import Record, RunResult, Settings
 

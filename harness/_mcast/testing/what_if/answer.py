@@ -8,14 +8,14 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from itertools import islice
 
-from multicast_harness._internal.analysis.verdicts.model import OffendingDatagram, Status, Verdict
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.types.model import Origin, Plan
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.analysis.verdicts.model import OffendingDatagram, Status, Verdict
+from _mcast.assumptions import Assumption
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
+from _mcast.engine.runner.predict import Prediction
+from _mcast.errors import HarnessError
+from _mcast.plan.types.model import Origin, Plan
+from _mcast.scenario.source.duration import text as seconds
 from .question import Question, Setting, VaryError
 
 _SHARE = re.compile(r"\(([0-9.e-]+%)\)$")

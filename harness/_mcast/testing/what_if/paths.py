@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.keys import has_user_defined_keys, known_keys
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, closest
+from _mcast.scenario.keys import has_user_defined_keys, known_keys
+from _mcast.scenario.source import Mapping, Node, Scalar, Sequence, closest
 
 ANY = "*"
 NETWORK = "network"

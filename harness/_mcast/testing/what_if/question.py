@@ -13,11 +13,11 @@ from dataclasses import dataclass
 from itertools import product
 from pathlib import Path
 
-from multicast_harness._internal.errors import ExitCode, HarnessError, Problem, ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
-from multicast_harness._internal.scenario.source import Mapping, put
+from _mcast.errors import ExitCode, HarnessError, Problem, ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant, revise_variant
+from _mcast.scenario.source import Mapping, put
 from . import paths
 from .values import Value, ValuesError, read
 

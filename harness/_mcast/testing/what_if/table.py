@@ -11,15 +11,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.plan.types.model import Origin
-from multicast_harness._internal.reporting.text.assumptions import block, counted
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.scenario.source import to_data
-from multicast_harness._internal.terminal import wrap_lines
-from multicast_harness._internal.text import count
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption
+from _mcast.plan.types.model import Origin
+from _mcast.reporting.text.assumptions import block, counted
+from _mcast.reporting.text.colour import Painter
+from _mcast.scenario.file_names import scenario_stem
+from _mcast.scenario.source import to_data
+from _mcast.terminal import wrap_lines
+from _mcast.text import count
 from .answer import Cell, Row
 from .question import Question
 

@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from decimal import Decimal
 from pathlib import Path
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.source import Node, Scalar, parse
+from _mcast.errors import ScenarioError
+from _mcast.scenario.source import Node, Scalar, parse
 
 MAX_VALUES = 10_000
 """The maximum number of values for one ``--vary`` option. A longer list is probably a typo."""

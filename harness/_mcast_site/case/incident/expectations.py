@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.testing.scenario_data import OneLine
-from multicast_harness._internal.testing.trial import duration
+from _mcast.scenario.source import Data
+from _mcast.testing.scenario_data import OneLine
+from _mcast.testing.trial import duration
 from ..regression import FAULT, NoScenarioError
 from ..replica.scenario import passing_expectations
 from .runs import MODEL, ReplayRun

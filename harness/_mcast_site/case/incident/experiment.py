@@ -12,16 +12,16 @@ from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.health.comparison import Aspect, Property
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.replica.budget import DEFAULT_S, Budget
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.search.audit.model import RemedyKind
-from multicast_harness._internal.testing.trial import OnProgress, TimedBatch
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.engine.runner import backends
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.fencing import FencingKind
+from _mcast.scenario.source import Data
+from _mcast.testing.trial import OnProgress, TimedBatch
+from _mcast_site.health.comparison import Aspect, Property
+from _mcast_site.replica.budget import DEFAULT_S, Budget
+from _mcast_site.replica.scenario_runs import ScenarioRuns
+from _mcast_site.search.audit.model import RemedyKind
 from .network import ReplayNetwork
 from .outcome import TIMESTAMP_S, IncidentOutcome, ReplayClock, on_clock
 from .patterns import describe_difference, logged_pattern, replayed_pattern

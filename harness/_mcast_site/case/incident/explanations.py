@@ -6,15 +6,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.facts.text import format_duration
-from multicast_harness._internal.facts.triggers import Fit, Trigger, TriggerKind
-from multicast_harness._internal.replica.hypotheses import CableFaults, Hypothesis, HypothesisKind
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.search.audit.failure_types import Failure, FailureKind
-from multicast_harness._internal.search.audit.failures import Wire
-from multicast_harness._internal.search.audit.returns import recovery_steps
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.scenario.source import Data
+from _mcast.search.failures.components import Wire
+from _mcast.search.failures.model import Failure, FailureKind
+from _mcast.terminal import replace_unprintable
+from _mcast_site.facts.text import format_duration
+from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
+from _mcast_site.replica.hypotheses import CableFaults, Hypothesis, HypothesisKind
+from _mcast_site.search.audit.returns import recovery_steps
 from ..presentation.content import IncidentFactor
 from .network import ReplayNetwork
 from .outcome import TIMESTAMP_S, IncidentOutcome

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import chain
 
-from multicast_harness._internal.diagnosis.traffic import Traffic
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.replica.lab_corosync import LabCorosync
-from multicast_harness._internal.search.audit.failure_types import BlockingPort
-from multicast_harness._internal.search.audit.failures import SiteComponents, Wire
-from multicast_harness._internal.search.audit.returns import blocking_ports
-from multicast_harness._internal.search.audit.site import AuditedNetwork
-from multicast_harness._internal.site.names import match_device_name, match_port_name
-from multicast_harness._internal.testing.trial import Edit
+from _mcast.plan.resolve.device_names import chassis_of
+from _mcast.search.failures.components import SiteComponents, Wire
+from _mcast.search.failures.model import BlockingPort
+from _mcast.search.failures.network import AuditedNetwork
+from _mcast.testing.trial import Edit
+from _mcast_site.diagnosis.traffic import Traffic
+from _mcast_site.ingest.draft.hosts.uplinks import uplink_at
+from _mcast_site.ingest.draft.progress import named_switches
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.names import match_device_name, match_port_name
+from _mcast_site.replica.lab_corosync import LabCorosync
+from _mcast_site.search.audit.returns import blocking_ports
 from ..forecast import node_name
 
 

@@ -12,26 +12,26 @@ from dataclasses import replace
 from itertools import pairwise
 from socket import IPPROTO_TCP
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import cluster_paths
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.facts.hosts import Queue
-from multicast_harness._internal.ingest.configs.linux.running_state import SHAPERS
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.addresses import parse_network
-from multicast_harness._internal.plan.relevance import relevant_assumptions
-from multicast_harness._internal.replica.application import Application, corosync_application
-from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
-from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.replica.kernel_state.listings import Row, StateEntry
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.replica.omissions import HostTraffic, relevant_omissions
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.search.audit.model import RemedyKind
-from multicast_harness._internal.search.fix.firewall_candidates import filtering_tables
-from multicast_harness._internal.site.firewall import may_drop
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import HarnessError
+from _mcast.net.addresses import parse_network
+from _mcast.plan.relevance import relevant_assumptions
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.hosts.host_paths import cluster_paths
+from _mcast_site.facts.hosts import Queue
+from _mcast_site.ingest.configs.linux.running_state import SHAPERS
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.firewall import may_drop
+from _mcast_site.model.names import match_device_name
+from _mcast_site.replica.application import Application, corosync_application
+from _mcast_site.replica.kernel_state.comparison import HostNetworkState
+from _mcast_site.replica.kernel_state.hosts import Snapshots
+from _mcast_site.replica.kernel_state.listings import Row, StateEntry
+from _mcast_site.replica.kernel_state.model import HostState
+from _mcast_site.replica.omissions import HostTraffic, relevant_omissions
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.search.audit.model import RemedyKind
+from _mcast_site.search.fix.firewall_candidates import filtering_tables
 from .remedies import RemedyTrial
 
 _RECOVERY_OPTIONS = re.compile(

@@ -7,20 +7,20 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost, Record
-from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.diagnosis.incidents.scope import departures, race_winners
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Timeline
-from multicast_harness._internal.facts.event_kinds import FENCING_EVENTS
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.triggers import Trigger
-from multicast_harness._internal.health.comparison import Aspect, Property, Span
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.search.audit.model import FailureImpact
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterLink, ClusterLost, Record
+from _mcast.analysis.verdicts.availability import Availability
+from _mcast.analysis.verdicts.fencing import assess_cluster
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast_site.diagnosis.incidents.scope import departures, race_winners
+from _mcast_site.diagnosis.incidents.tracker import HOST_RESET
+from _mcast_site.diagnosis.incidents.types import Incident, Timeline
+from _mcast_site.facts.event_kinds import FENCING_EVENTS
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.triggers import Trigger
+from _mcast_site.health.comparison import Aspect, Property, Span
+from _mcast_site.search.audit.model import FailureImpact
 from .network import ReplayNetwork
 
 TIMESTAMP_S = 1.0

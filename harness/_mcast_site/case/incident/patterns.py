@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import combinations
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property, Span
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast_site.health.comparison import Aspect, HealthPattern, Property, Span
 from .network import ReplayNetwork
 from .outcome import TIMESTAMP_S, IncidentOutcome
 

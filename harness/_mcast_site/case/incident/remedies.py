@@ -7,15 +7,15 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.search.audit.failure_types import FailureKind
-from multicast_harness._internal.search.audit.model import FailureTrial, RemedyKind
-from multicast_harness._internal.search.audit.remedies import Adviser, Candidate
-from multicast_harness._internal.search.fix.cluster_candidates import permitted_tokens
-from multicast_harness._internal.search.fix.firewall_candidates import accept_port
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.firewall.packet import TCP, UDP
+from _mcast.plan.types.fencing import FencingKind
+from _mcast.search.failures.model import FailureKind
+from _mcast_site.search.audit.model import FailureTrial, RemedyKind
+from _mcast_site.search.audit.remedies import Adviser, Candidate
+from _mcast_site.search.fix.cluster_candidates import permitted_tokens
+from _mcast_site.search.fix.firewall_candidates import accept_port
 from ..presentation.content import IncidentFactor
 from .network import ReplayNetwork
 from .outcome import IncidentOutcome

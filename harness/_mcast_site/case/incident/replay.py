@@ -6,29 +6,21 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.incidents.reboots import (
-    concurrent_absences,
-    find_vote_shortage,
-)
-from multicast_harness._internal.diagnosis.incidents.scope import is_deliberate_fencing
-from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
-from multicast_harness._internal.diagnosis.incidents.types import Incident
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.facts.event_kinds import PROXMOX_HA, EventKind
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.text import name_nodes
-from multicast_harness._internal.facts.triggers import Fit, Trigger
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.valid_draft import draft_site, valid_draft, with_profiles
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
-from multicast_harness._internal.replica.budget import OutOfTimeError
-from multicast_harness._internal.search.audit.reduction import read_site
-from multicast_harness._internal.testing.trial import (
-    OnProgress,
-    TimedBatch,
-    TimeLimitError,
-    fencing_section,
-)
+from _mcast.errors import HarnessError
+from _mcast.plan.types.fencing import FencingKind, FencingPolicy
+from _mcast.testing.trial import OnProgress, TimedBatch, TimeLimitError, fencing_section
+from _mcast_site.diagnosis.incidents.reboots import concurrent_absences, find_vote_shortage
+from _mcast_site.diagnosis.incidents.scope import is_deliberate_fencing
+from _mcast_site.diagnosis.incidents.triggers import find_triggers
+from _mcast_site.diagnosis.incidents.types import Incident
+from _mcast_site.facts.event_kinds import PROXMOX_HA, EventKind
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.text import name_nodes
+from _mcast_site.facts.triggers import Fit, Trigger
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.valid_draft import draft_site, valid_draft, with_profiles
+from _mcast_site.replica.budget import OutOfTimeError
+from _mcast_site.search.audit.reduction import read_site
 from ..forecast import load_draft, without_guessed_snooping
 from ..lab_errors import describe_error
 from ..presentation.content import IncidentFactor, IncidentReport, ReplayStatus

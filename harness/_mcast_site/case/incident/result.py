@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.search.audit.impact import describe
-from multicast_harness._internal.search.audit.model import RemedyKind
-from multicast_harness._internal.search.audit.remedies import Candidate, remedy_change
-from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.testing.trial import edited
-from multicast_harness._internal.verdict import Claim, Context, decide
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.netns.hosts.commands import has_corosync
+from _mcast.terminal import replace_unprintable
+from _mcast.testing.trial import edited
+from _mcast.verdict import Claim, Context, decide
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.ingest.load import Site
+from _mcast_site.search.audit.impact import describe
+from _mcast_site.search.audit.model import RemedyKind
+from _mcast_site.search.audit.remedies import Candidate, remedy_change
 from ..change import patch_steps, with_applied_change
 from ..presentation.content import (
     CaseFix,

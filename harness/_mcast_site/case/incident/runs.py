@@ -7,19 +7,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.protocols.knet.config import PONG_COUNT, ping_timers
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.replica.lab_corosync import with_image
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.search.audit.impact import describe, measure_impact
-from multicast_harness._internal.search.audit.model import FailureImpact
-from multicast_harness._internal.testing.scenario_data import BlockList, scenario_sections
-from multicast_harness._internal.testing.trial import TimedBatch, duration
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.engine.netns.hosts.commands import has_corosync
+from _mcast.errors import HarnessError
+from _mcast.net.protocols.knet.config import PONG_COUNT, ping_timers
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.testing.scenario_data import BlockList, scenario_sections
+from _mcast.testing.trial import TimedBatch, duration
+from _mcast_site.replica.lab_corosync import with_image
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.replica.scenario_runs import ScenarioRuns
+from _mcast_site.search.audit.impact import describe, measure_impact
+from _mcast_site.search.audit.model import FailureImpact
 from .network import ReplayNetwork
 from .outcome import IncidentOutcome, ReplayClock, measured_outcome, on_clock
 from .script import Script, Timetable

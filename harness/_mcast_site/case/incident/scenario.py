@@ -6,12 +6,12 @@ The common sections describe the fault, so the variant ``fix`` lists only its di
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.valid_draft import validate_text
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.search.audit.reproduction import lab_speed
-from multicast_harness._internal.testing.scenario_check import ScenarioCheck
-from multicast_harness._internal.testing.scenario_data import BlockList, Section, variant_changes
+from _mcast.scenario.source import Data
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.testing.scenario_data import BlockList, Section, variant_changes
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.valid_draft import validate_text
+from _mcast_site.search.audit.reproduction import lab_speed
 from ..proposals import ChosenFix
 from ..regression import FAULT, FIX, NoScenarioError, format_scenario
 from .remedies import RemedyTrial

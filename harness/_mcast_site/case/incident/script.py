@@ -6,19 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.availability import Period, merged
-from multicast_harness._internal.facts.triggers import TriggerKind
-from multicast_harness._internal.search.audit.failure_types import (
-    BlockingPort,
-    Failure,
-    FailureKind,
-    StepData,
-)
-from multicast_harness._internal.search.audit.failures import Wire, wire_failures
-from multicast_harness._internal.search.audit.returns import recovery_steps
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.testing.scenario_data import OneLine
-from multicast_harness._internal.testing.trial import duration
+from _mcast.analysis.verdicts.availability import Period, merged
+from _mcast.config.cluster import Transport
+from _mcast.search.failures.components import Wire, wire_failures
+from _mcast.search.failures.model import BlockingPort, Failure, FailureKind, StepData
+from _mcast.testing.scenario_data import OneLine
+from _mcast.testing.trial import duration
+from _mcast_site.facts.triggers import TriggerKind
+from _mcast_site.search.audit.returns import recovery_steps
 from ..presentation.content import IncidentFactor, ReplayStep
 from .network import ReplayNetwork
 from .outcome import TIMESTAMP_S, ReplayClock

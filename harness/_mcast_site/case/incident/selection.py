@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import Level
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Timeline
-from multicast_harness._internal.facts.event_kinds import FENCING_EVENTS
-from multicast_harness._internal.health.symptom import Symptom
+from _mcast_site.diagnosis.cause_types import Level
+from _mcast_site.diagnosis.incidents.types import Incident, Timeline
+from _mcast_site.facts.event_kinds import FENCING_EVENTS
+from _mcast_site.health.symptom import Symptom
 from ..reading import Reading
 
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.ingest.load import Site
+from _mcast_site.ingest.load import Site
 from ..fix_variant import file_edits
 from ..proposals import ChosenFix
 from .expectations import ClusterExpectation, fault_expectations, fix_expectations

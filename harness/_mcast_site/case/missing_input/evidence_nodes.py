@@ -6,17 +6,17 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.diagnosis.fact_index import FactIndex, ProbePair
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import has_probed_expiry
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.traffic import ConfiguredNode
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.nodes import NodeIdentity
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.valid_draft import ValidDraft
-from multicast_harness._internal.site.names import match_device_name, to_scenario_name
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.diagnosis.fact_index import FactIndex, ProbePair
+from _mcast_site.diagnosis.topics.multicast.probe_findings import has_probed_expiry
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.traffic import ConfiguredNode
+from _mcast_site.health.symptom import Symptom
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.nodes import NodeIdentity
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.valid_draft import ValidDraft
+from _mcast_site.model.names import match_device_name, to_scenario_name
 from ..forecast import MULTICAST_CLUSTER, import_site, node_name
 from ..reading import Reading
 from ..simulation import is_open_multicast_fault

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles import Inputs
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.text import join_names
+from _mcast_site.ingest.bundles import Inputs
+from _mcast_site.model.names import match_device_name
 
 _NEIGHBOURS = "the switches' neighbour tables (`show lldp neighbors`)"
 _SWITCHES = "the configuration of every switch"

@@ -12,15 +12,15 @@ from enum import StrEnum
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
-from multicast_harness._internal.site.changes import SiteChange
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.assumptions import Assumption
+from _mcast.errors import ExitCode
+from _mcast.reporting.summary import Summary
+from _mcast.reporting.timeline.spans import MembershipSpan
+from _mcast_site.model.changes import SiteChange
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.model import Plan
+    from _mcast.plan.types.model import Plan
 
 _MAX_DEVICES = 8
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, uplink_at
-from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
+from _mcast.plan.types.model import Plan, PlanSwitch
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.hosts.uplinks import Uplink, uplink_at
 
 
 def with_site_names(plan: Plan, configurations: Sequence[Configuration]) -> Plan:

@@ -5,24 +5,19 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import AssumptionKind
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.model import BoxKind, Diagram, Highlight, HighlightKind
-from multicast_harness._internal.reporting.diagram.svg import STYLE
-from multicast_harness._internal.reporting.html.assumptions import for_customer
-from multicast_harness._internal.reporting.html.chart import Axis, Mark, Track, TrackGroup, membership_section
-from multicast_harness._internal.reporting.html.local_paths import make_path_shortener
-from multicast_harness._internal.reporting.html.picture import (
-    MarkedPicture,
-    boxes_of,
-    lay_out_for_customer,
-    mark_picture,
-)
-from multicast_harness._internal.reporting.html.templating import render_template, with_code
-from multicast_harness._internal.reporting.timeline.sentences import as_sentence, without_internal_notes
-from multicast_harness._internal.reporting.timeline.summary import format_names, natural_sort_key
+from _mcast.assumptions import AssumptionKind
+from _mcast.errors import ExitCode
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.diagram.model import BoxKind, Diagram, Highlight, HighlightKind
+from _mcast.reporting.diagram.svg import STYLE
+from _mcast.reporting.html.assumptions import for_customer
+from _mcast.reporting.html.chart import Axis, Mark, Track, TrackGroup, membership_section
+from _mcast.reporting.html.local_paths import make_path_shortener
+from _mcast.reporting.html.picture import MarkedPicture, boxes_of, lay_out_for_customer, mark_picture
+from _mcast.reporting.html.templating import render_template, with_code
+from _mcast.reporting.timeline.sentences import as_sentence, without_internal_notes
+from _mcast.reporting.timeline.summary import format_names, natural_sort_key
+from _mcast_site.ingest.configs.read import Configuration
 from .content import CaseCause, CaseReport
 from .interface_names import with_site_names
 

@@ -12,8 +12,8 @@ from dataclasses import replace
 from enum import Enum
 from itertools import groupby
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.assumptions import (
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.assumptions import (
     Assumption,
     AssumptionCode,
     AssumptionKind,
@@ -21,11 +21,11 @@ from multicast_harness._internal.assumptions import (
     summarize,
     summarize_groups,
 )
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.terminal import MAX_PROSE_WIDTH, wrap
-from multicast_harness._internal.text import join_names
-from multicast_harness._internal.verdict.exemptions import Claim, Context, can_hide_failure
+from _mcast.errors import ExitCode
+from _mcast.reporting.text.colour import Painter
+from _mcast.terminal import MAX_PROSE_WIDTH, wrap
+from _mcast.text import join_names
+from _mcast.verdict.exemptions import Claim, Context, can_hide_failure
 from .content import CaseCause, CaseEvent, CaseEvidence, CaseFix, CaseReport, FixAction, LineKind, Quote
 
 MAX_LINES = 45

@@ -5,23 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import (
-    Cause,
-    CauseEvidence,
-    FaultSite,
-    KnownCause,
-    Level,
-)
-from multicast_harness._internal.diagnosis.ranking import is_strong
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.experiments import ResetSetting
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.replica.investigation import (
-    Investigation,
-)
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange, Suspect
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.terminal import replace_unprintable
+from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence, FaultSite, KnownCause, Level
+from _mcast_site.diagnosis.ranking import is_strong
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import Place
+from _mcast_site.facts.experiments import ResetSetting
+from _mcast_site.facts.names import join_names
+from _mcast_site.replica.investigation import Investigation
+from _mcast_site.replica.kernel_state.model import DeviceChange, Suspect
 from ..attribution import changed_sites
 from .fix_steps import remedy
 from .hypotheses import RESTORED_CAUSES

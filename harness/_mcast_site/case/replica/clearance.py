@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.application import corosync_application
-from multicast_harness._internal.replica.investigation import Investigation, Question, investigate
-from multicast_harness._internal.replica.testable_rules import (
-    find_untestable_rule,
-    list_unreached_rate_limits,
-)
-from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.testing.trial import OnProgress
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.terminal import replace_unprintable
+from _mcast.testing.trial import OnProgress
+from _mcast_site.facts import Place
+from _mcast_site.facts.names import join_names
+from _mcast_site.ingest.load import Site
+from _mcast_site.replica.application import corosync_application
+from _mcast_site.replica.investigation import Investigation, Question, investigate
+from _mcast_site.replica.testable_rules import find_untestable_rule, list_unreached_rate_limits
 from ..presentation.content import ReplicaReport, ReplicaStatus
 from ..reading import Reading, apply_rules, require_health
 from ..simulation import ONLY_FIREWALLS

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.replica.cluster_runs import FaultRun
-from multicast_harness._internal.replica.daemons import Corosync, Keepalived
-from multicast_harness._internal.replica.investigation import Investigation
-from multicast_harness._internal.replica.matching import has_unexplained_quorum
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.engine.netns.replica.trial import Observation
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.facts.names import join_names
+from _mcast_site.replica.cluster_runs import FaultRun
+from _mcast_site.replica.daemons import Corosync, Keepalived
+from _mcast_site.replica.investigation import Investigation
+from _mcast_site.replica.matching import has_unexplained_quorum
 from ..presentation.content import ReplicaStatus
 
 

@@ -5,22 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    COROSYNC,
-    HOSTS,
-    find_source,
-    read_daemon_files,
-)
-from multicast_harness._internal.replica.kernel_state.file_suspects import file_suspects
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    LineEdit,
-    SettingOwner,
-    Suspect,
-)
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, ManualEdit, SiteEdit
-from multicast_harness._internal.site.patches import find_hunks
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.model.changes import FilePatch, HostCommands, ManualEdit, SiteEdit
+from _mcast_site.model.patches import find_hunks
+from _mcast_site.replica.kernel_state.daemon_files import COROSYNC, HOSTS, find_source, read_daemon_files
+from _mcast_site.replica.kernel_state.file_suspects import file_suspects
+from _mcast_site.replica.kernel_state.model import DeviceChange, LineEdit, SettingOwner, Suspect
 from .fix_steps import remedy
 
 _FRONT_ENDS = frozenset({SettingOwner.FIREWALLD, SettingOwner.PROXMOX})

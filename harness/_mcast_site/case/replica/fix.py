@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.diagnosis.cause_types import Cause
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.emit.site_change import site_change
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.cluster_inputs.auth_keys import key_source
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.replica.daemons import Corosync
-from multicast_harness._internal.replica.investigation import Investigation
-from multicast_harness._internal.replica.kernel_state.daemon_files import AUTHKEY
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange, Suspect
-from multicast_harness._internal.replica.side_effects import unchecked_traffic
-from multicast_harness._internal.search.fix.search import apply_changes
-from multicast_harness._internal.search.fix.side_effects import added_querier_warning
-from multicast_harness._internal.site.changes import KeyCopy, ManualEdit, SiteChange, SiteEdit
-from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.verdict import Claim, Context, decide
+from _mcast.assumptions import AssumptionCode
+from _mcast.plan.build import build
+from _mcast.terminal import replace_unprintable
+from _mcast.verdict import Claim, Context, decide
+from _mcast_site.diagnosis.cause_types import Cause
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.emit.site_change import site_change
+from _mcast_site.facts.names import join_names
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.cluster_inputs.auth_keys import key_source
+from _mcast_site.model.changes import KeyCopy, ManualEdit, SiteChange, SiteEdit
+from _mcast_site.replica.daemons import Corosync
+from _mcast_site.replica.investigation import Investigation
+from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY
+from _mcast_site.replica.kernel_state.model import DeviceChange, Suspect
+from _mcast_site.replica.side_effects import unchecked_traffic
+from _mcast_site.search.fix.search import apply_changes
+from _mcast_site.search.fix.side_effects import added_querier_warning
 from ..presentation.content import CaseFix, FixStep
 from ..repair import command_steps
 from .causes import NO_VOTE_KEY

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.replica.kernel_state.model import (
+from _mcast.terminal import replace_unprintable
+from _mcast_site.replica.kernel_state.model import (
     DeviceChange,
     LastingChange,
     SettingOwner,
     StateClass,
     Suspect,
 )
-from multicast_harness._internal.terminal import replace_unprintable
 from ..presentation.content import FixStep
 from ..proposals import group_by_nodes
 

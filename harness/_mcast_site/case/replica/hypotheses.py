@@ -4,18 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.diagnosis.cause_types import (
-    Cause,
-    CauseEvidence,
-    FaultSite,
-    KnownCause,
-)
-from multicast_harness._internal.diagnosis.risks import EXPIRY_CAUSES
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.replica.hypotheses import Hypothesis, HypothesisKind
-from multicast_harness._internal.replica.investigation import Investigation
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.terminal import replace_unprintable
+from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence, FaultSite, KnownCause
+from _mcast_site.diagnosis.risks import EXPIRY_CAUSES
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.replica.hypotheses import Hypothesis, HypothesisKind
+from _mcast_site.replica.investigation import Investigation
+from _mcast_site.replica.site_replica import SiteReplica
 from ..filtered_network import FILTERED_KEY
 from ..presentation.content import ReplicaHypothesis
 from .description import describe_run

@@ -6,39 +6,27 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.diagnosis import verdict
-from multicast_harness._internal.diagnosis.assessment import assess
-from multicast_harness._internal.diagnosis.cause_types import (
-    Cause,
-    Level,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.configured_state import missing_adapters
-from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
-    find_cluster_loss_before_expiry,
-)
-from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.bundles.names import has_archive_suffix
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.application import Application, corosync_application
-from multicast_harness._internal.replica.investigation import (
-    Investigation,
-    Question,
-    investigate,
-)
-from multicast_harness._internal.replica.kernel_state.model import HostState, Suspect
-from multicast_harness._internal.replica.matching import affected_hosts
-from multicast_harness._internal.replica.other_applications import (
-    flow_application,
-    vrrp_application,
-)
-from multicast_harness._internal.replica.site_replica import NoReplicaError
-from multicast_harness._internal.site.changes import FaultConditions, ManualEdit, SiteChange
-from multicast_harness._internal.site.flows import Flow
-from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.testing.trial import OnProgress
+from _mcast.assumptions import Assumption
+from _mcast.errors import HarnessError, HostError
+from _mcast.terminal import replace_unprintable
+from _mcast.testing.trial import OnProgress
+from _mcast_site.diagnosis import verdict
+from _mcast_site.diagnosis.assessment import assess
+from _mcast_site.diagnosis.cause_types import Cause, Level
+from _mcast_site.diagnosis.topics.hosts.configured_state import missing_adapters
+from _mcast_site.diagnosis.topics.multicast.delivery_findings import find_cluster_loss_before_expiry
+from _mcast_site.facts.names import join_names
+from _mcast_site.health.symptom import Symptom
+from _mcast_site.ingest.bundles.names import has_archive_suffix
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import FaultConditions, ManualEdit, SiteChange
+from _mcast_site.model.flows import Flow
+from _mcast_site.replica.application import Application, corosync_application
+from _mcast_site.replica.investigation import Investigation, Question, investigate
+from _mcast_site.replica.kernel_state.model import HostState, Suspect
+from _mcast_site.replica.matching import affected_hosts
+from _mcast_site.replica.other_applications import flow_application, vrrp_application
+from _mcast_site.replica.site_replica import NoReplicaError
 from ..lab_errors import describe_error
 from ..presentation.content import CaseFix, ReplicaCause, ReplicaReport, ReplicaStatus
 from ..reading import Reading

@@ -6,32 +6,28 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.netns.workloads.paths import Path as TrafficPath
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.replica.cluster_runs import FaultRun, FixRun
-from multicast_harness._internal.replica.cluster_scenario import CLUSTER, FAULT, FIX
-from multicast_harness._internal.replica.daemons import Corosync
-from multicast_harness._internal.replica.hypotheses import HypothesisKind
-from multicast_harness._internal.replica.injection import Injections
-from multicast_harness._internal.replica.investigation import Investigation
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange, HostChange
-from multicast_harness._internal.replica.linux_states import LinuxStates, Section
-from multicast_harness._internal.replica.plans import SOURCE, plan_of
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.site.changes import AddressRemoval, HostCommands, SwitchCommands
-from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.testing.scenario_check import ScenarioCheck
-from multicast_harness._internal.testing.scenario_data import (
-    BlockList,
-    OneLine,
-    variant_changes,
-)
-from multicast_harness._internal.testing.trial import duration
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.linux_commands import command
+from _mcast.engine.netns.workloads.paths import Path as TrafficPath
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.testing.scenario_data import BlockList, OneLine, variant_changes
+from _mcast.testing.trial import duration
+from _mcast_site.model.changes import AddressRemoval, HostCommands, SwitchCommands
+from _mcast_site.model.names import match_device_name
+from _mcast_site.replica.cluster_runs import FaultRun, FixRun
+from _mcast_site.replica.cluster_scenario import CLUSTER, FAULT, FIX
+from _mcast_site.replica.daemons import Corosync
+from _mcast_site.replica.hypotheses import HypothesisKind
+from _mcast_site.replica.injection import Injections
+from _mcast_site.replica.investigation import Investigation
+from _mcast_site.replica.kernel_state.model import DeviceChange, HostChange
+from _mcast_site.replica.linux_states import LinuxStates, Section
+from _mcast_site.replica.plans import SOURCE, plan_of
+from _mcast_site.replica.site_replica import SiteReplica
 from ..presentation.content import CaseReport
 from ..proposals import ChosenFix, Proposal
 from ..regression import NoScenarioError, fixed_causes, format_scenario, without_empty

@@ -6,16 +6,16 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import plan_control
-from multicast_harness._internal.plan.relevance import relevant_assumptions
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.testing.scenario_check import ScenarioCheck
-from multicast_harness._internal.testing.scenario_data import Section
+from _mcast.analysis.explanation.model import HopKind
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.build import build
+from _mcast.plan.controls import plan_control
+from _mcast.plan.relevance import relevant_assumptions
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.testing.scenario_data import Section
+from _mcast_site.replica.plans import plan_of
 from ..regression import FAULT, FIX, format_scenario, without_empty
 
 _AssumptionKey = tuple[AssumptionCode, tuple[tuple[str, str], ...]]

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.testing.scenario_data import Section
-from multicast_harness._internal.testing.trial import duration
+from _mcast.net.protocols.totem.group import group_of
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.sections.tools import CorosyncUse
+from _mcast.testing.scenario_data import Section
+from _mcast.testing.trial import duration
 
 
 def cluster_keys(cluster: PlanCorosync, plan: Plan) -> Section:

@@ -7,10 +7,15 @@ from copy import deepcopy
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.replica.cluster_scenario import CLUSTER
-from multicast_harness._internal.replica.investigation import Investigation
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
+from _mcast.errors import HarnessError
+from _mcast.scenario.cluster_config.cmap import flatten
+from _mcast.scenario.cluster_config.sections import parse
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.testing.scenario_data import Section
+from _mcast.testing.trial import OnProgress
+from _mcast_site.replica.cluster_scenario import CLUSTER
+from _mcast_site.replica.investigation import Investigation
+from _mcast_site.replica.kernel_state.daemon_files import (
     AUTHKEY,
     COROSYNC,
     HOSTS,
@@ -18,15 +23,10 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
     resolve_name,
     without_lab_settings,
 )
-from multicast_harness._internal.replica.kernel_state.model import HostChange
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.replica.reduction import plain_steps, reduce_replica
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.scenario.cluster_config.cmap import flatten
-from multicast_harness._internal.scenario.cluster_config.sections import parse
-from multicast_harness._internal.testing.scenario_check import ScenarioCheck
-from multicast_harness._internal.testing.scenario_data import Section
-from multicast_harness._internal.testing.trial import OnProgress
+from _mcast_site.replica.kernel_state.model import HostChange
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.replica.reduction import plain_steps, reduce_replica
+from _mcast_site.replica.site_replica import SiteReplica
 from ..forecast import cluster_of
 from ..regression import FAULT, format_scenario
 from .check import with_lost_assumptions

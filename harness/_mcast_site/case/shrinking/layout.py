@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.site.firewall import without_counters
-from multicast_harness._internal.testing.scenario_data import Section, without_citations
-from multicast_harness._internal.text import count, join_names
+from _mcast.testing.scenario_data import Section, without_citations
+from _mcast.text import count, join_names
+from _mcast_site.model.firewall import without_counters
 from ..regression import without_empty
 
 

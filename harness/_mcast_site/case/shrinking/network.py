@@ -8,16 +8,16 @@ from copy import deepcopy
 from functools import partial
 from typing import Any
 
-from multicast_harness._internal.engine.runner.backends import MODEL
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
-from multicast_harness._internal.replica.budget import OutOfTimeError
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.replica.search import needed_items
-from multicast_harness._internal.site.firewall import parse_rule_lines
-from multicast_harness._internal.testing.scenario_check import ScenarioCheck
-from multicast_harness._internal.testing.scenario_data import Section
-from multicast_harness._internal.testing.trial import OnProgress
+from _mcast.engine.runner.backends import MODEL
+from _mcast.errors import HarnessError
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast.testing.scenario_check import ScenarioCheck
+from _mcast.testing.scenario_data import Section
+from _mcast.testing.trial import OnProgress
+from _mcast_site.model.firewall import parse_rule_lines
+from _mcast_site.replica.budget import OutOfTimeError
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.replica.search import needed_items
 from ..attribution import is_host_bridge
 from ..forecast import cluster_of
 from ..regression import FAULT, FIX, format_scenario

@@ -8,8 +8,8 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ArgumentError
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ArgumentError
 from .causes import group_by_cause, join_places, split_places
 from .line_diff import BOOT_REMEDY, Downtime, EndangeredNeed, Unverified
 from .losses import PossibleLoss

@@ -12,16 +12,16 @@ from functools import cached_property
 from itertools import zip_longest
 from typing import NamedTuple
 
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
-from multicast_harness._internal.ingest.bundles.service_files import is_proxmox_file
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
-from multicast_harness._internal.ingest.file_parser import FileParser, InputFile
-from multicast_harness._internal.ingest.host_inputs import RunningState
+from _mcast.errors import HarnessError
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.file_sets import NetworkFiles
+from _mcast_site.ingest.bundles.service_files import is_proxmox_file
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.draft.redaction import redacted_lines
+from _mcast_site.ingest.file_parser import FileParser, InputFile
+from _mcast_site.ingest.host_inputs import RunningState
 from .inputs.snapshot_files import read_file
 from .pairing import pair_files
 

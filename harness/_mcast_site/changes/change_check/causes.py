@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 from itertools import takewhile
 
-from multicast_harness._internal.text import split_at_nodes
+from _mcast.text import split_at_nodes
 from .line_diff import BootDoubt, Downtime, EndangeredNeed, MeasuredChange, UnparsedFile, Unverified
 from .losses import PossibleLoss
 

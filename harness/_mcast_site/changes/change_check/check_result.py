@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.assumptions import (
-    Assumption,
-)
+from _mcast.assumptions import Assumption
 from ..needs.catalogue import QUORUM
 from ..needs.end_state.guest_vlans import GUEST_VLANS
 from .cluster_check import ClusterComparison

@@ -6,16 +6,16 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.net.protocols.totem.config import TOKEN_S
-from multicast_harness._internal.plan.cluster_assumptions import short_consensus
-from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.site.corosync_keys import ChangeEffect, find_key
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.testing.trial import fencing_section
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.config.corosync_keys import ChangeEffect, find_key
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.totem.config import TOKEN_S
+from _mcast.plan.cluster_assumptions import short_consensus
+from _mcast.scenario.cluster_config.old_versions import OLD_TOKEN_MS
+from _mcast.testing.trial import fencing_section
+from _mcast_site.ingest.configs.linux.cluster import clause_key
+from _mcast_site.model.devices import STANDARD_MTU
 from ..needs.end_state.subnets import configured_nodes
 from .blame import Culprit
 from .cluster_trials import (

@@ -10,17 +10,17 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.testing.trial import trial_scenario
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts import phrases
+from _mcast.analysis.verdicts.availability import Availability
+from _mcast.analysis.verdicts.fencing import assess_cluster
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.engine.runner.predict import Prediction
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.cluster_config.redaction import without_secrets
+from _mcast.testing.trial import trial_scenario
 
 _OBSERVED_S = 60
 """The length of the observation period that follows the time allowed for failure detection."""

@@ -7,18 +7,18 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.emit.network import commands_for_changes
-from multicast_harness._internal.emit.rollout import igmpv3_commands, short_response_commands
-from multicast_harness._internal.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.draft.model import ScenarioValue
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from _mcast.analysis.verdicts.model import FencingState, NodeFencing
+from _mcast.assumptions import Assumption
+from _mcast.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.sensitivity import Sensitivity
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast_site.emit.network import commands_for_changes
+from _mcast_site.emit.rollout import igmpv3_commands, short_response_commands
+from _mcast_site.ingest.draft.model import ScenarioValue
 from ..needs.delivery_check import (
     HOUR_S,
     DeliveryLoss,

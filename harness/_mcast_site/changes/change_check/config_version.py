@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import cluster_differences
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.site.cluster import Program
+from _mcast.config.cluster import Program
+from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
+from _mcast_site.ingest.file_parser import InputFile
 from ..needs.cluster_versions import may_keep_version
 from .line_diff import Unverified, changed_settings
 from .pairing import pair_files

@@ -5,16 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink
-from multicast_harness._internal.ingest.draft.model import (
-    Draft,
-    DraftLink,
-    DraftNode,
-    DraftSwitch,
-    ScenarioValue,
-)
-from multicast_harness._internal.site.devices import STANDARD_MTU
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.draft.hosts.uplinks import uplink
+from _mcast_site.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
+from _mcast_site.model.devices import STANDARD_MTU
 from .network_models import as_mapping
 from .site import Deployment
 

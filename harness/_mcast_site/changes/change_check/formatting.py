@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.analysis.verdicts.outages import DERIVED
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.analysis.verdicts.model import FencingState
+from _mcast.analysis.verdicts.outages import DERIVED
+from _mcast.scenario.source.duration import text as seconds
 from .transition import ForecastLoss, TransitionResult, least_disruptive
 
 _FENCING = {

@@ -10,18 +10,18 @@ from dataclasses import replace
 from functools import cached_property, partial
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionTopic
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
-from multicast_harness._internal.ingest.draft.measured_profiles import stated_values
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_systems import guess_policy
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.plan.fencing_assumptions import DERIVED
-from multicast_harness._internal.site.neighbours import discover_links
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.analysis.verdicts.model import FencingState
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionTopic
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import ScenarioError
+from _mcast.plan.fencing_assumptions import DERIVED
+from _mcast_site.ingest.draft.hosts.uplinks import is_host
+from _mcast_site.ingest.draft.measured_profiles import stated_values
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.host_systems import guess_policy
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.neighbours import discover_links
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..needs.workload import unicast_transport
 from .blame import Blame, Culprit
 from .check_result import CheckResult

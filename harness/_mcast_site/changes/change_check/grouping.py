@@ -13,11 +13,11 @@ from dataclasses import dataclass, fields
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.draft.model import DraftLink
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.site.devices import Device, Port, State
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.switchports import switchports
+from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast_site.ingest.draft.model import DraftLink
+from _mcast_site.model.devices import Device, Port, State
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.switchports import switchports
 from .switches.multicast_settings import multicast_settings
 
 _KEPT_PER_KIND = 2

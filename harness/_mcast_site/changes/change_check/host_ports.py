@@ -6,15 +6,15 @@ import re
 from collections.abc import Collection
 from functools import cached_property
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
-from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
-from multicast_harness._internal.site.cabling import Candidate
-from multicast_harness._internal.site.cards.placement import SubnetPlaces, place_cards
-from multicast_harness._internal.site.cards.uplinks import ConfiguredHost
-from multicast_harness._internal.site.descriptions import Certainty
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import longest_root_delay_s, port_tree, trunk_trees
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.hosts.uplinks import possible_host_names
+from _mcast_site.ingest.draft.port_usage import KNOWN_MODES
+from _mcast_site.model.cabling import Candidate
+from _mcast_site.model.cards.placement import SubnetPlaces, place_cards
+from _mcast_site.model.cards.uplinks import ConfiguredHost
+from _mcast_site.model.descriptions import Certainty
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.port_trees import longest_root_delay_s, port_tree, trunk_trees
 from .inventory import Inventory
 from .switches.fabric import AttachedPort, End
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.text import abbreviate
+from _mcast.text import abbreviate
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.file_sets import NetworkFiles
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.outputs.base.text import Line
 from .config_version import VERSION_SETTING
 from .line_diff import ignored_lines
 from .pairing import DevicePair

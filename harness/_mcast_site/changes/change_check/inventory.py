@@ -12,18 +12,18 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.cables import mlag_peers
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.port_usage import SwitchInterface, interfaces
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.descriptions import SPARE, contains_name
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.neighbours import DiscoveredLinks
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.assumptions import AssumptionTopic
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.cables import mlag_peers
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.port_usage import SwitchInterface, interfaces
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.descriptions import SPARE, contains_name
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.neighbours import DiscoveredLinks
+from _mcast_site.model.port_index import PortIndex, member_vlans
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 
 _PARKING_VLAN = re.compile(
     r"(?:vlan\d*[_-]?)?(?:unused|spare|parking(?:[_-]?lot)?|black[_-]?hole|disabled)(?:[_-]?(?:ports?|vlan))?",

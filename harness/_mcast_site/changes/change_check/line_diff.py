@@ -12,14 +12,14 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.notes import CORRECTIONS, NoteCode
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.base.notes import CORRECTIONS, NoteCode
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.draft.redaction import redacted_lines
+from _mcast_site.ingest.outputs.base.text import Line
 
 CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
 GUESTS_TITLE = "Guests"

@@ -5,15 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import (
-    MAX_SHOWN,
-    Assumption,
-    AssumptionCode,
-    ranked_groups,
-    summarize_groups,
-)
-from multicast_harness._internal.text import abbreviate, count
-from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
+from _mcast.assumptions import MAX_SHOWN, Assumption, AssumptionCode, ranked_groups, summarize_groups
+from _mcast.text import abbreviate, count
+from _mcast.verdict import Claim, Context, can_hide_failure
 from ..needs.delivery import Health
 from .blame import Culprit
 from .causes import group_by_cause, join_places

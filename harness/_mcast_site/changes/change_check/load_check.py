@@ -15,22 +15,17 @@ import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import MARKED_DASH
-from multicast_harness._internal.ingest.rule_files import (
-    indexed_interfaces,
-    layout_errors,
-    loading_tool,
-    rule_files,
-)
-from multicast_harness._internal.net.sockets.platform import is_linux
-from multicast_harness._internal.secrets import HIDDEN, redact_rules
-from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.rule_files import LoadError, Requirement, RuleFile
+from _mcast.errors import HostError, LabError
+from _mcast.net.sockets.platform import is_linux
+from _mcast.secrets import HIDDEN, redact_rules
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.outputs.base.terminal_cleanup import MARKED_DASH
+from _mcast_site.ingest.rule_files import indexed_interfaces, layout_errors, loading_tool, rule_files
 from .blame import Culprit
 from .check_result import CheckResult
 from .line_diff import BootDoubt, Unverified
@@ -46,7 +41,7 @@ def load_in_namespace(file: RuleFile) -> Sequence[LoadError]:
     """Load a rule file with the installed tool. Raises HostError or LabError."""
     if not is_linux():
         raise HostError("nft and iptables need Linux", "run the check on Linux")
-    from multicast_harness._internal.engine.netns.hosts.rule_loader import load_rule_file  # noqa: PLC0415  needs Linux
+    from _mcast.engine.netns.hosts.rule_loader import load_rule_file  # noqa: PLC0415  needs Linux
 
     return load_rule_file(file)
 

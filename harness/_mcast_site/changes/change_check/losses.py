@@ -6,11 +6,11 @@ import re
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.site.names import match_port_name, to_scenario_name
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import format_ranges, format_vlans
-from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from _mcast.errors import ArgumentError
+from _mcast_site.model.names import match_port_name, to_scenario_name
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import format_ranges, format_vlans
+from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from .blame import Culprit
 from .line_diff import Unverified
 

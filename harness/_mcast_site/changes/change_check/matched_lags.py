@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, PhysicalUplink
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.host_settings.defaults import resolve_bond
+from _mcast_site.ingest.site_network.hosts import Bundling, Host, PhysicalUplink
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.host_settings.defaults import resolve_bond
 from ..needs.state import SiteState
 
 

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from enum import Flag, auto
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ArgumentError
+from _mcast.text import join_names
+from _mcast_site.ingest.load import Site
 from ..needs.assessment import Assessment, NeedResult
 from ..needs.balancing_bonds import balancing_assumptions
 from ..needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt

@@ -6,15 +6,10 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import (
-    Assumption,
-    AssumptionCode,
-    AssumptionKind,
-    AssumptionTopic,
-)
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.load import Site
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind, AssumptionTopic
+from _mcast.engine.batch.coordinator import Batch
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.load import Site
 from .cluster_needs.deliberate_moves import Finding
 from .comparison import NetworkComparison
 from .inputs.recorded_faults import summarise_recorded_faults

@@ -5,12 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.draft.model import (
-    Draft,
-    DraftLink,
-    ScenarioValue,
-)
-from multicast_harness._internal.scenario.profiles import Profile
+from _mcast.scenario.profiles import Profile
+from _mcast_site.ingest.draft.model import Draft, DraftLink, ScenarioValue
 from ..needs.workload import IPV6_WORKLOAD, Workload
 from .grouping import Sample
 

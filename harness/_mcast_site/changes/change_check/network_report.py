@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 
-from multicast_harness._internal.reporting.text.data import fencing_data
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.reporting.text.data import fencing_data
+from _mcast.scenario.source.duration import text as seconds
 from ..needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
 from .cluster_check import ClusterComparison
 from .comparison import DeliveryDifference, NetworkComparison

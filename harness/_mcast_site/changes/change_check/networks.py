@@ -14,16 +14,11 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv4Network
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.draft.model import (
-    Draft,
-    DraftNode,
-    DraftSwitch,
-    ScenarioValue,
-)
-from multicast_harness._internal.ingest.draft.port_usage import SwitchInterface, interfaces
-from multicast_harness._internal.site.names import to_scenario_name
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from _mcast_site.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue
+from _mcast_site.ingest.draft.port_usage import SwitchInterface, interfaces
+from _mcast_site.model.names import to_scenario_name
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from ..needs.workload import Workload, workload_of
 from .draft_slices import (
     bridge_uplinks,

@@ -10,14 +10,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.evidence import HostRules
-from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import Device
+from _mcast.assumptions import Assumption
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.evidence import HostRules
+from _mcast_site.ingest.file_parser import FileStatus, InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.devices import Device
 from ..needs.card_names import with_card_names
 from ..needs.evidence import current_card_names
 from .line_diff import SettingChange, UnparsedFile, Unverified, changed_settings

@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
-from multicast_harness._internal.ingest.configs.linux.netplan import find_structure_error
-from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.secrets import redact
+from _mcast.errors import ScenarioError
+from _mcast.secrets import redact
+from _mcast_site.ingest.configs.linux.firewalld_files import find_syntax_error
+from _mcast_site.ingest.configs.linux.netplan import find_structure_error
+from _mcast_site.ingest.file_parser import FileStatus, InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
 from ..needs.catalogue import QUORUM
 from ..needs.cluster_versions import version_errors
 from .blame import Blame, Culprit

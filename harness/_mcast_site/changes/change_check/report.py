@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast.verdict import Claim, Context, Decision, can_hide_failure, decide
+from _mcast_site.model.vlan_ranges import format_vlans
 from ..needs.catalogue import QUORUM
 from ..needs.delivery import Health
 from ..needs.delivery_check import Pair

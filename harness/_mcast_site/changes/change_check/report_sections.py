@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.text import abbreviate
+from _mcast.text import abbreviate
+from _mcast_site.model.vlan_ranges import format_vlans
 from .blame import Culprit
 from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison

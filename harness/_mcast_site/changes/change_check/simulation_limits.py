@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.site.devices import vlan_subject
+from _mcast.assumptions import Assumption, AssumptionKind, AssumptionTopic
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.model.devices import vlan_subject
 from .inventory import Inventory
 from .line_diff import SettingChange
 from .network_models import SimulatedNetwork

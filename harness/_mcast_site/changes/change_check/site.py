@@ -9,25 +9,21 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import choose_cluster
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.evidence import Evidence, HostRules
-from multicast_harness._internal.ingest.draft.measured_profiles import (
-    MeasuredSwitch,
-    with_flooding,
-    with_measured_profiles,
-)
-from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.draft.redaction import redact_draft
-from multicast_harness._internal.ingest.draft.repair import fit_to_scenario
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import Device, Port, Vlan
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour, discover_links
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.ingest.cluster_inputs.config_copies import choose_cluster
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.evidence import Evidence, HostRules
+from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, with_flooding, with_measured_profiles
+from _mcast_site.ingest.draft.model import Draft, DraftNode
+from _mcast_site.ingest.draft.network import draft
+from _mcast_site.ingest.draft.progress import named_switches
+from _mcast_site.ingest.draft.redaction import redact_draft
+from _mcast_site.ingest.draft.repair import fit_to_scenario
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.devices import Device, Port, Vlan
+from _mcast_site.model.neighbours import DiscoveredNeighbour, discover_links
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from .pairing import DevicePair
 
 _LISTS_ALL_PORTS = frozenset({"junos", "junos-els", "routeros"})

@@ -16,26 +16,26 @@ from itertools import groupby, permutations, product
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.verdicts.assumptions import Selector
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, severity
-from multicast_harness._internal.analysis.verdicts.model import NodeFencing
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan, PlanStream
-from multicast_harness._internal.plan.types.streams import Cast
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.source import Mapping, parse, put
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.analysis.verdicts.assumptions import Selector
+from _mcast.analysis.verdicts.fencing import assess_cluster, severity
+from _mcast.analysis.verdicts.model import NodeFencing
+from _mcast.assumptions import Assumption
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import Prediction
+from _mcast.errors import HarnessError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.build import build
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import Action, ActionKind, Plan, PlanStream
+from _mcast.plan.types.streams import Cast
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.loader import LoadedVariant, revise_variant
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.source import Mapping, parse, put
 
 SETTLING_TIME_S = 600
 """The time, in seconds, for which the simulated network runs before a change is applied.

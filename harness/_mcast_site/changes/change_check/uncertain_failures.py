@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.batch.coordinator import Batch
+from _mcast.assumptions import Assumption
+from _mcast.engine.batch.coordinator import Batch
 from ..needs.cablings.snooping import deciding_default
 from ..needs.cablings.stated_multicast import lost_connections
 from ..needs.state import SiteState

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
 from ..needs.assessment import Assessment
 from ..needs.end_state.results import end_state_needs, gateway_need, subnet_need
 from ..needs.end_state.subnets import configured_nodes, is_internal

@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.ingest.bundles import Inputs, Member
-from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE
-from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file, is_proxmox_file, service_of
-from multicast_harness._internal.ingest.configs.linux.ceph import network_digest
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.host_inputs import is_sysctl, network_files
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast_site.ingest.bundles import Inputs, Member
+from _mcast_site.ingest.bundles.file_sets import INCLUDE
+from _mcast_site.ingest.bundles.service_files import is_ceph_file, is_proxmox_file, service_of
+from _mcast_site.ingest.configs.linux.ceph import network_digest
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.host_inputs import is_sysctl, network_files
+from _mcast_site.ingest.service_inputs import read_text
 
 _SETTINGS_COMMAND = re.compile(
     r"firewall-cmd |ufw |ipset |tc |(?:ip6?|eb)tables|ip(?: -\w+)* (?:route|rule|xfrm policy)\b"

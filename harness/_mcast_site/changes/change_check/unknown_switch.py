@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.ingest.configs.read import Configuration
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.batch.coordinator import Batch
+from _mcast_site.ingest.configs.read import Configuration
 from .comparison import NetworkComparison, compare
 from .network_models import SimulatedNetwork
 

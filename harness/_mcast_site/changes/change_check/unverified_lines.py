@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
+from _mcast_site.ingest.file_parser import FileStatus, InputFile
 from .acceptance import acceptance_key
 from .blame import Culprit
 from .cluster_check import ClusterComparison

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 from itertools import product
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from .assessment import Assessment
 from .catalogue import SSH, SSH_PORT
 from .delivery import Connection, Health

@@ -10,10 +10,10 @@ from functools import cached_property
 from itertools import combinations
 from weakref import WeakKeyDictionary
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode, Transport
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig, LinkMode, Transport
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast.net.wire.membership import Address
 from .catalogue import QUORUM, Need, NeedKind, corosync_needs, list_needs
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from .filters.routers import router_drops

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
-from multicast_harness._internal.site.cards.uplinks import kernel_mode
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.text import join_names
+from _mcast_site.ingest.site_network.hosts import Exit, Host
+from _mcast_site.model.cards.uplinks import kernel_mode
 from .assessment import Assessment
 from .state import SiteState
 from .switching import outer_tag

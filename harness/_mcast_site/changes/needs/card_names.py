@@ -9,10 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Hashable, Iterator, Mapping
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.hosts import HostInterface
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.hosts import HostInterface
 
 
 def renamed_cards(old: FrameTracer, new: FrameTracer, identified: Mapping[str, str]) -> dict[str, str]:

@@ -9,13 +9,13 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from itertools import permutations
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.ceph import CephConfig
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.devices import STANDARD_MTU
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.protocols.firewall.packet import UDP, VRRP
+from _mcast.net.protocols.totem.group import group_of
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.ceph import CephConfig
+from _mcast_site.model.devices import STANDARD_MTU
 from .delivery import CLIENT_PORT, Connection, ConnectionOutcome, Health
 from .flows import NamedFlow
 from .state import ByIdentity, SharedAddress, SiteState, link_addresses, parse_address

@@ -6,16 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HarnessError, Problem
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import choose_cluster
-from multicast_harness._internal.ingest.cluster_inputs.hosts_files import usual_addresses
-from multicast_harness._internal.ingest.cluster_inputs.node_identity import identify_nodes
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
-from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses, possible_host_names
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.cluster_config.old_versions import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, Transport
+from _mcast.errors import HarnessError, Problem
+from _mcast.scenario.cluster_config.old_versions import (
     CURRENT_VERSION,
     OLD_TOKEN_MS,
     corosync_3_errors,
@@ -23,7 +17,13 @@ from multicast_harness._internal.scenario.cluster_config.old_versions import (
     has_old_default_token,
     implied_version,
 )
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program, Transport
+from _mcast_site.ingest.cluster_inputs.config_copies import choose_cluster
+from _mcast_site.ingest.cluster_inputs.hosts_files import usual_addresses
+from _mcast_site.ingest.cluster_inputs.node_identity import identify_nodes
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.cluster_networks import parse_ipv4
+from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses, possible_host_names
+from _mcast_site.ingest.load import Site
 
 
 class NoClusterError(HarnessError):

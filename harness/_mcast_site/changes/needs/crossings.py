@@ -11,8 +11,8 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
 
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, Packet
+from _mcast.net.protocols.firewall.packet import UDP, Packet
+from _mcast_site.ingest.site_network.wiring import Card
 from .assessment import Assessment
 from .card_names import with_card_names
 from .catalogue import Need, list_needs

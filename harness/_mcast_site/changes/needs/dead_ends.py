@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import networkx as nx
 
-from multicast_harness._internal.site.link_rules import Segment
+from _mcast.config.link_rules import Segment
 from .switching import ActivePort, Switching
 
 

@@ -6,11 +6,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    TCP,
-    Packet,
-)
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.packet import TCP, Packet
+from _mcast.net.wire.membership import Address
 from .hops import HostHop, PortHop
 
 CLIENT_PORT = 49152

@@ -6,17 +6,17 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from itertools import permutations
 
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.verdicts.assumptions import Selector
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.text import network_text
-from multicast_harness._internal.plan.types.model import ActionKind, PlanStream
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.testing.trial import trial_scenario
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.analysis.verdicts.assumptions import Selector
+from _mcast.assumptions import Assumption
+from _mcast.engine.runner.predict import Prediction
+from _mcast.plan.types.model import ActionKind, PlanStream
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.testing.trial import trial_scenario
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.text import network_text
 
 HOUR_S = 3600
 RESTART_S = 1800

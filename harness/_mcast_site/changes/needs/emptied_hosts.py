@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
-from multicast_harness._internal.ingest.load import Site
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.hosts.uplinks import is_host
+from _mcast_site.ingest.load import Site
 
 
 def emptied_hosts(

@@ -6,18 +6,18 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import lru_cache
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.configured_state import deviations
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostFacts
-from multicast_harness._internal.diagnosis.topics.hosts.identities import renamed_adapters
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.health.observation import observe_present
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.bundles import MemberKind
-from multicast_harness._internal.ingest.file_parser import FileStatus
-from multicast_harness._internal.ingest.host_inputs import applied_network_files
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.names import match_device_name
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.hosts.configured_state import deviations
+from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
+from _mcast_site.diagnosis.topics.hosts.identities import renamed_adapters
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.health.observation import observe_present
+from _mcast_site.health.symptom import Symptom
+from _mcast_site.ingest.bundles import MemberKind
+from _mcast_site.ingest.file_parser import FileStatus
+from _mcast_site.ingest.host_inputs import applied_network_files
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.names import match_device_name
 from .state import ByIdentity
 
 

@@ -6,9 +6,9 @@ import re
 from dataclasses import dataclass
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
-from multicast_harness._internal.scenario.values import LARGEST_MTU, SMALLEST_MTU
-from multicast_harness._internal.site.flows import invalid_flow
+from _mcast.net.protocols.firewall.packet import TCP, UDP
+from _mcast.scenario.values import LARGEST_MTU, SMALLEST_MTU
+from _mcast_site.model.flows import invalid_flow
 
 SYNTAX = "tcp|udp:ADDRESS|SUBNET:PORT[,from=NODE][,size=BYTES]"
 _DESTINATION = re.compile(

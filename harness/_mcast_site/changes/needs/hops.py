@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.site_network.wiring import Card
+from _mcast_site.ingest.site_network.wiring import Card
 from .switching import ActivePort
 
 

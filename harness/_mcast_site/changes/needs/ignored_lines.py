@@ -6,33 +6,30 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect, TrafficSelector
-from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
-from multicast_harness._internal.ingest.configs.base.notes import NoteCode
-from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
-from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
-from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
-from multicast_harness._internal.ingest.configs.linux import option_effects
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.settings import filtering_settings
-from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import unparsed_lines
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.draft.switches.assumptions import failover_lines
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.assumptions import ignored_settings
-from multicast_harness._internal.ingest.site_network.builder import build_network
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.secrets.files import is_hook
-from multicast_harness._internal.site.devices import VlanFilter
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-)
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.firewall.loading import load_ruleset
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.plan.types.devices import FirewallCommand
+from _mcast.secrets.files import is_hook
+from _mcast_site.ingest.configs.base.line_rules import Effect, TrafficSelector
+from _mcast_site.ingest.configs.base.line_scope import LineScope, line_scope
+from _mcast_site.ingest.configs.base.notes import NoteCode
+from _mcast_site.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
+from _mcast_site.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
+from _mcast_site.ingest.configs.hooks import hooks_by_line
+from _mcast_site.ingest.configs.linux import option_effects
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.hosts.settings import filtering_settings
+from _mcast_site.ingest.draft.hosts.unparsed_lines import unparsed_lines
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.draft.switches.assumptions import failover_lines
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.assumptions import ignored_settings
+from _mcast_site.ingest.site_network.builder import build_network
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import VlanFilter
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject
 from .evidence import has_settled_hooks
 from .hooks.effects import hook_effects, keeps_paths
 from .state import SiteState

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.facts.hosts import Neighbour
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import UnknownNetwork
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site_options import MULTICAST_LOST
+from _mcast.config.cluster import Transport
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery
+from _mcast_site.facts.hosts import Neighbour
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import UnknownNetwork
+from _mcast_site.site_options import MULTICAST_LOST
 from .assessment import Assessment
 from .evidence import SiteEvidence, read_evidence
 from .state import SiteState, link_addresses

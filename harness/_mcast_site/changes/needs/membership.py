@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 
 import networkx as nx
 
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
-from multicast_harness._internal.net.protocols.quorum.settling import Rings, SettledQuorum, Voter
-from multicast_harness._internal.plan.workloads.quorum_rules import convert_options
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
-from multicast_harness._internal.text import join_names
+from _mcast.config.cluster import ClusterConfig, Program, Transport
+from _mcast.net.protocols.quorum.config import QuorumConfig
+from _mcast.net.protocols.quorum.settling import Rings, SettledQuorum, Voter
+from _mcast.plan.workloads.quorum_rules import convert_options
+from _mcast.text import join_names
 from .state import SiteState, cluster_nodes
 
 _STOPPED = SettledQuorum()

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.ingest.node_firewalls import Decision, NodeFirewall
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.plan.types.filtering import query_packet, report_packet
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.devices import FirewallCommand
+from _mcast.plan.types.filtering import query_packet, report_packet
+from _mcast_site.ingest.node_firewalls import Decision, NodeFirewall
+from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
 
 _LINK_LOCAL = IPv6Address("fe80::1")
 

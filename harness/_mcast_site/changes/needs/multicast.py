@@ -16,31 +16,31 @@ from ipaddress import IPv4Network, IPv6Network, ip_address
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.analysis.explanation.trace import explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Queried
-from multicast_harness._internal.analysis.verdicts.assumptions import Selector
-from multicast_harness._internal.analysis.verdicts.defaults.switch_activity import replay
-from multicast_harness._internal.analysis.verdicts.paths import egress_ports
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.batch.alternatives import named_profiles
-from multicast_harness._internal.engine.runner.predict import Prediction, predict
-from multicast_harness._internal.engine.runner.sensitivity import unknown_of, vendor_defaults
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.resolve.device_names import domain_name
-from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.plan.types.expected import ExpectQueries, Origin
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value, with_values
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.testing.trial import trial_scenario
+from _mcast.analysis.explanation.trace import explain
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Queried
+from _mcast.analysis.verdicts.assumptions import Selector
+from _mcast.analysis.verdicts.defaults.switch_activity import replay
+from _mcast.analysis.verdicts.paths import egress_ports
+from _mcast.assumptions import Assumption
+from _mcast.config.cluster import ClusterConfig
+from _mcast.engine.batch.alternatives import named_profiles
+from _mcast.engine.runner.predict import Prediction, predict
+from _mcast.engine.runner.sensitivity import unknown_of, vendor_defaults
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire.membership import Address
+from _mcast.plan.build import build
+from _mcast.plan.resolve.device_names import domain_name
+from _mcast.plan.types.devices import FirewallCommand
+from _mcast.plan.types.expected import ExpectQueries, Origin
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.alternatives import alternatives, format_value, with_values
+from _mcast.testing.trial import trial_scenario
+from _mcast_site.ingest.site_network.hosts import OwnAddress
+from _mcast_site.ingest.site_network.wiring import STAND_IN
 from .catalogue import multicast_group
 from .delivery import Connection, ConnectionOutcome, Health
 from .delivery_check import HOUR_S, DeliveryLoss, Pair, measure_delivery

@@ -7,17 +7,17 @@ from dataclasses import replace
 from ipaddress import IPv4Network, IPv6Network
 from typing import Any
 
-from multicast_harness._internal.ingest.draft.hosts import uplinks
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.text import node_data
-from multicast_harness._internal.ingest.site_network.builder import build_network
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, OwnAddress, PhysicalUplink
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.devices import State
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast_site.ingest.draft.hosts import uplinks
+from _mcast_site.ingest.draft.hosts.path import HostPath
+from _mcast_site.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
+from _mcast_site.ingest.draft.model import DraftNode
+from _mcast_site.ingest.draft.text import node_data
+from _mcast_site.ingest.site_network.builder import build_network
+from _mcast_site.ingest.site_network.hosts import Bundling, Host, OwnAddress, PhysicalUplink
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import State
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from .state import SiteState
 from .switching import ActivePort, Outage, outer_tag
 

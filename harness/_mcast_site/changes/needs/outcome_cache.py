@@ -15,9 +15,9 @@ from functools import cached_property
 from typing import NamedTuple, TypeVar
 from weakref import WeakKeyDictionary
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.wiring import Card
 from .delivery import Connection, ConnectionOutcome
 from .state import ByIdentity, RolloutSetting, SiteState
 from .switching import ActivePort, Leg, PortKey

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network, ip_interface
 
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host, PhysicalUplink, create_stand_in
-from multicast_harness._internal.ingest.site_network.wiring import SiteWiring
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.ceph import CephConfig
-from multicast_harness._internal.site.hosts import HostRoute
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host, PhysicalUplink, create_stand_in
+from _mcast_site.ingest.site_network.wiring import SiteWiring
+from _mcast_site.model.ceph import CephConfig
+from _mcast_site.model.hosts import HostRoute
 from .start_state.unread_addresses import UnreadAddress, find_unread_addresses
 
 ROUTER = "gateway"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, ConntrackState, Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.access_lists import denies
-from multicast_harness._internal.site.devices import AclEntry
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet import TCP, UDP, ConntrackState, Packet
+from _mcast.net.wire.membership import Address
+from _mcast_site.model.access_lists import denies
+from _mcast_site.model.devices import AclEntry
 from .delivery import CLIENT_PORT, Connection
 
 _HOPS, _SMALL_PACKET = 64, 100

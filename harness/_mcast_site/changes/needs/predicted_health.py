@@ -9,20 +9,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.health.comparison import (
-    DEVICE,
-    PROGRESS,
-    RING,
-    Aspect,
-    HealthPattern,
-    Property,
-)
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, ConntrackState, Direction, Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.protocols.firewall.packet import TCP, ConntrackState, Direction, Packet
+from _mcast.net.wire.membership import Address
+from _mcast_site.health.comparison import DEVICE, PROGRESS, RING, Aspect, HealthPattern, Property
+from _mcast_site.health.symptom import Symptom, View
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.names import match_device_name
 from .assessment import Assessment
 from .catalogue import QUORUM, corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health

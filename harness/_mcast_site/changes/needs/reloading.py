@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.knet.config import ping_timers
-from multicast_harness._internal.scenario.cluster_config.editing import text_with_settings
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
-from multicast_harness._internal.site.corosync_keys import is_default, split_key
-from multicast_harness._internal.site.devices import STANDARD_MTU
+from _mcast.config.cluster import ClusterConfig, Program, Transport
+from _mcast.config.corosync_keys import is_default, split_key
+from _mcast.net.protocols.knet.config import ping_timers
+from _mcast.scenario.cluster_config.editing import text_with_settings
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast_site.model.devices import STANDARD_MTU
 from .state import cluster_nodes, link_addresses
 
 _TOTEM_KEYS = ("ip_version", "ip_dscp", "rrp_mode")

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts.hosts import Interface, Neighbour
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import cluster_differences
-from multicast_harness._internal.ingest.configs.host_facts import depends_on_dhcp
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.host_inputs import RunningState, network_files
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.facts.hosts import Interface, Neighbour
+from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
+from _mcast_site.ingest.configs.host_facts import depends_on_dhcp
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.host_inputs import RunningState, network_files
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.inactive_interfaces import inactive_interfaces
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import Device
+from _mcast_site.model.names import match_device_name
 from .assessment import Assessment
 from .catalogue import corosync_needs
 from .cluster_versions import resolve_clusters

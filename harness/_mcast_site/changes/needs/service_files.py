@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.names import match_device_name
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.model.names import match_device_name
 from .state import ServiceFile
 
 CEPH_CONF, KEEPALIVED_CONF = "ceph.conf", "keepalived.conf"

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.site_network.hosts import Host, create_stand_in
-from multicast_harness._internal.ingest.site_network.wiring import SiteWiring
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.hosts import HostRoute
-from multicast_harness._internal.text import abbreviate
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast.net.wire.membership import Address
+from _mcast.text import abbreviate
+from _mcast_site.ingest.site_network.hosts import Host, create_stand_in
+from _mcast_site.ingest.site_network.wiring import SiteWiring
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.hosts import HostRoute
 from .outside_hosts import subnet_containing
 from .state import SiteState, cluster_nodes, link_addresses
 

@@ -8,30 +8,22 @@ from functools import cached_property, lru_cache
 from ipaddress import ip_address
 from typing import Any, Generic, TypeVar
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.draft.fault_conditions import with_switch_conditions
-from multicast_harness._internal.ingest.draft.measured_profiles import (
-    MeasuredSwitch,
-    with_flooding,
-    with_measured_entries,
-)
-from multicast_harness._internal.ingest.draft.nodes import node_name
-from multicast_harness._internal.ingest.ha_status import HaStatus
-from multicast_harness._internal.ingest.node_firewalls import (
-    FirewallFiles,
-    NodeFirewall,
-    compile_node_firewall,
-)
-from multicast_harness._internal.ingest.site_network.builder import SiteLayout
-from multicast_harness._internal.ingest.site_network.hosts import Host, PhysicalUplink
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
-from multicast_harness._internal.ingest.storage_files import StorageServer
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.ceph import CephConfig
-from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from _mcast.assumptions import Assumption
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
+from _mcast.net.addresses import try_parse
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.draft.fault_conditions import with_switch_conditions
+from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, with_flooding, with_measured_entries
+from _mcast_site.ingest.draft.nodes import node_name
+from _mcast_site.ingest.ha_status import HaStatus
+from _mcast_site.ingest.node_firewalls import FirewallFiles, NodeFirewall, compile_node_firewall
+from _mcast_site.ingest.site_network.builder import SiteLayout
+from _mcast_site.ingest.site_network.hosts import Host, PhysicalUplink
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
+from _mcast_site.ingest.storage_files import StorageServer
+from _mcast_site.model.ceph import CephConfig
+from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions
 from .flows import NamedFlow
 from .start_state.cluster_keys import ClusterKeys
 from .start_state.unread_addresses import UnreadAddress

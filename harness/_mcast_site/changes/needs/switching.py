@@ -16,11 +16,15 @@ from typing import NamedTuple
 
 import networkx as nx
 
-from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.ingest.draft.port_usage import trunks_to_unknown_devices
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Exit, Host, PhysicalUplink
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import (
+from _mcast.config.link_rules import Segment, VlanMembership, is_lacp_mismatch, lacks_lacp_partner, segment_of
+from _mcast.config.tree_timers import MIGRATE_TIME_S
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.values import LARGEST_MTU
+from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses
+from _mcast_site.ingest.draft.port_usage import trunks_to_unknown_devices
+from _mcast_site.ingest.site_network.hosts import Bundling, Exit, Host, PhysicalUplink
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import (
     HOST_LACP,
     STAND_IN,
     Cable,
@@ -29,26 +33,16 @@ from multicast_harness._internal.ingest.site_network.wiring import (
     lag_bundling,
     tagged_addresses,
 )
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.values import LARGEST_MTU
-from multicast_harness._internal.site.devices import STANDARD_MTU, AclEntry, Port
-from multicast_harness._internal.site.link_rules import (
-    Segment,
-    VlanMembership,
-    is_lacp_mismatch,
-    lacks_lacp_partner,
-    segment_of,
-)
-from multicast_harness._internal.site.port_index import (
+from _mcast_site.model.devices import STANDARD_MTU, AclEntry, Port
+from _mcast_site.model.port_index import (
     PortIndex,
     carried_vlans,
     routed_segment,
     switched_vlan,
     untagged_vlan,
 )
-from multicast_harness._internal.site.port_trees import PortTree, longest_root_delay_s, port_tree
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.tree_timers import MIGRATE_TIME_S
+from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 
 _ACTIVE = "active"
 PortKey = tuple[str, str]

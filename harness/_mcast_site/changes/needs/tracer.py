@@ -7,20 +7,13 @@ from dataclasses import dataclass, replace
 from itertools import product
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Exit, Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    LOOPBACK,
-    TCP,
-    UDP,
-    ConntrackState,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.hosts import TUNNELS
-from multicast_harness._internal.site.link_rules import Segment
+from _mcast.config.link_rules import Segment
+from _mcast.net.protocols.firewall.packet import LOOPBACK, TCP, UDP, ConntrackState, Direction, Packet
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.node_firewalls import NodeFirewall
+from _mcast_site.ingest.site_network.hosts import Bundling, Exit, Host
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.hosts import TUNNELS
 from .dead_ends import describe_failed_detour, describe_missing_link
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from .filters.host_nat import with_nat

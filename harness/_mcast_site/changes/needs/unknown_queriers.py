@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from multicast_harness._internal.ingest.draft.guesses import trunks_to_possible_queriers
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
-from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
-from multicast_harness._internal.site.port_index import PortIndex
-from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.ingest.draft.guesses import trunks_to_possible_queriers
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.ingest.draft.vlan_selection import configured_vlans
+from _mcast_site.ingest.site_network.hosts import OwnAddress
+from _mcast_site.model.port_index import PortIndex
+from _mcast_site.model.vlan_ranges import format_vlans
 from .state import SiteState
 
 

@@ -6,41 +6,35 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.bridge_limit import lost_bridges
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
-from multicast_harness._internal.ingest.ha_status import HaStatus, read_ha_status
-from multicast_harness._internal.ingest.host_files import find_host_files, is_suse, recorded_ipv6_sysctls
-from multicast_harness._internal.ingest.host_systems import guess_policy, is_proxmox, lacks
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls import FirewallFiles, SiteFirewalls
-from multicast_harness._internal.ingest.site_network.assumptions import guessed_links, guessed_ports
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
-from multicast_harness._internal.ingest.site_network.meshes import find_direct_cables
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import (
-    Cable,
-    Card,
-    SiteWiring,
-    SwitchLink,
-    reachable_vlans,
-)
-from multicast_harness._internal.ingest.storage_files import read_storage_servers
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.site.descriptions import link_labels
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.errors import ArgumentError
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.bridge_limit import lost_bridges
+from _mcast_site.ingest.configs.linux.firewalld_files import find_syntax_error
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.hosts.uplinks import possible_host_names
+from _mcast_site.ingest.draft.progress import named_switches
+from _mcast_site.ingest.edited_archives import has_edited_front_end
+from _mcast_site.ingest.ha_status import HaStatus, read_ha_status
+from _mcast_site.ingest.host_files import find_host_files, is_suse, recorded_ipv6_sysctls
+from _mcast_site.ingest.host_systems import guess_policy, is_proxmox, lacks
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.node_firewalls import FirewallFiles, SiteFirewalls
+from _mcast_site.ingest.site_network.assumptions import guessed_links, guessed_ports
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.inactive_interfaces import inactive_interfaces
+from _mcast_site.ingest.site_network.meshes import find_direct_cables
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import Cable, Card, SiteWiring, SwitchLink, reachable_vlans
+from _mcast_site.ingest.storage_files import read_storage_servers
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.descriptions import link_labels
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.names import base_name, match_device_name, to_scenario_name
+from _mcast_site.model.neighbours import DiscoveredNeighbour
+from _mcast_site.model.scripts.kernel_commands import KernelCommand
 from .card_names import renamed_cards
 from .cluster_versions import resolve_clusters, version_assumptions
 from .emptied_hosts import emptied_hosts, with_renumbered_nodes

@@ -8,9 +8,9 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, ip_address
 
-from multicast_harness._internal.net.protocols.totem.group import PORT, group_of, message_port
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.protocols.totem.group import PORT, group_of, message_port
+from _mcast.plan.types.model import Cast, Plan
 
 _HEADERS = 28
 """The size of the IPv4 and UDP headers."""

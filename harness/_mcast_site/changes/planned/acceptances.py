@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.emit.comparison import UNTAGGED_VLAN
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
-from multicast_harness._internal.site.names import match_device_name, match_port_name
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import HarnessError
+from _mcast_site.emit.comparison import UNTAGGED_VLAN
+from _mcast_site.ingest.draft.hosts.uplinks import possible_host_names
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import FilePatch, SiteChange, SwitchCommands
+from _mcast_site.model.names import match_device_name, match_port_name
 from ..change_check.inputs.snapshot_files import read_snapshots
 from ..change_check.losses import ConnectivityLoss
 

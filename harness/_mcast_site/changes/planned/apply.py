@@ -8,13 +8,14 @@ from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 
-from multicast_harness._internal.emit.site_change import describe_test
-from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import InvalidFileError
-from multicast_harness._internal.ingest.live_commands import is_unmodelled
-from multicast_harness._internal.ingest.load import Site, load_site
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.changes import (
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
+from _mcast_site.emit.site_change import describe_test
+from _mcast_site.ingest.bundles import STDIN, InputFileError
+from _mcast_site.ingest.configs.linux.firewalld_files import InvalidFileError
+from _mcast_site.ingest.live_commands import is_unmodelled
+from _mcast_site.ingest.load import Site, load_site
+from _mcast_site.model.changes import (
     START_COROSYNC,
     CommandStatus,
     FilePatch,
@@ -24,12 +25,9 @@ from multicast_harness._internal.site.changes import (
     SiteEdit,
     SwitchCommands,
 )
-from multicast_harness._internal.site.patches import apply_hunks
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    parse_kernel_command,
-)
-from multicast_harness._internal.site_options import SiteOptions
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast_site.model.patches import apply_hunks
+from _mcast_site.model.scripts.kernel_commands import parse_kernel_command
+from _mcast_site.site_options import SiteOptions
 from . import cluster, firewalld, firewalls
 from .files import NoPatchError, PlannedFiles
 from .hooks import remove_failed_hooks

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, ConntrackState, Direction, Packet
-from multicast_harness._internal.site.changes import HostCommands
-from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
+from _mcast.net.protocols.firewall.packet import TCP, ConntrackState, Direction, Packet
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.node_firewalls import SiteFirewalls
+from _mcast_site.model.changes import HostCommands
+from _mcast_site.model.openings import Opening, proxmox_file_rule
 from ..needs.assessment import Assessment
 from ..needs.catalogue import Need, NeedKind
 from ..needs.delivery import Connection, Health

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import choose_cluster
-from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
-from multicast_harness._internal.site.changes import Hunk
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.site.patches import apply_hunks, find_hunks
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.errors import Problem
+from _mcast.scenario.cluster_config.sections import Section, parse
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.cluster_inputs.config_copies import choose_cluster
+from _mcast_site.model.changes import Hunk
+from _mcast_site.model.patches import apply_hunks, find_hunks
 from ..needs.cluster_versions import may_keep_version
 from ..needs.membership import incompatibility
 from .files import NoPatchError, PlannedFiles, device_path

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
-from multicast_harness._internal.site.changes import FilePatch, Hunk, SiteChange
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
+from _mcast_site.model.changes import FilePatch, Hunk, SiteChange
 
 _MAX_QUOTED = 2
 """More adjacent lines are only counted, because the steps of the fix list them."""

@@ -6,15 +6,15 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.secrets import HIDDEN, redact_file, redact_settings
-from multicast_harness._internal.site.changes import FilePatch
-from multicast_harness._internal.site.names import match_device_name, source_device
-from multicast_harness._internal.site.patches import find_hunks
+from _mcast.secrets import HIDDEN, redact_file, redact_settings
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import FilePatch
+from _mcast_site.model.names import match_device_name, source_device
+from _mcast_site.model.patches import find_hunks
 
 _KEY_PATH = re.compile(r'\bkeyfile="/[\w./-]+"')
 """Matches the path of cman's key, which is on the same line as the transport and is not a secret."""

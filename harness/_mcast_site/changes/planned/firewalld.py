@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 import shlex
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
-from multicast_harness._internal.ingest.configs.linux import firewalld_names as stock
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import MAIN_FILE, ConfigFile, parse_file
-from multicast_harness._internal.ingest.host_inputs import network_files
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import firewalld_item
+from _mcast_site.ingest.configs.linux import firewalld_names as stock
+from _mcast_site.ingest.configs.linux.firewalld_files import MAIN_FILE, ConfigFile, parse_file
+from _mcast_site.ingest.host_inputs import network_files
 from .files import NoPatchError, PlannedFiles, device_path
 from .network_settings import Argv
 

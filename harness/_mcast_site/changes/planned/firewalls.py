@@ -8,18 +8,18 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
-from multicast_harness._internal.ingest.edited_archives import discarded_rules, find_changed_listing
-from multicast_harness._internal.ingest.host_inputs import network_files
-from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE, included_files
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
-from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import INCLUDE
-from multicast_harness._internal.ingest.rule_files import rule_files
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule, UnmodelledEffect
-from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
-from multicast_harness._internal.site.openings import NOTRACK_TABLE, ChainAddress, Manager, parse_insertion
-from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
+from _mcast.net.protocols.firewall.rules import FirewallRule, UnmodelledEffect
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import firewalld_item
+from _mcast_site.ingest.edited_archives import discarded_rules, find_changed_listing
+from _mcast_site.ingest.host_inputs import network_files
+from _mcast_site.ingest.included_rules import INCLUDED_FILE, included_files
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
+from _mcast_site.ingest.outputs.firewall.nft_scripts import INCLUDE
+from _mcast_site.ingest.rule_files import rule_files
+from _mcast_site.model.firewall import RuleLine, parse_rule_lines
+from _mcast_site.model.openings import NOTRACK_TABLE, ChainAddress, Manager, parse_insertion
+from _mcast_site.model.ufw_files import UFW_FILES, first_chain
 from .files import NoPatchError, PlannedFiles, device_path
 from .hooks import hook_rules, override_dropping_hooks
 from .network_settings import Argv

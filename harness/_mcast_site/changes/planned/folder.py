@@ -7,23 +7,17 @@ import shlex
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.emit.differences import apply_commands
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.edited_archives import apply_edits
-from multicast_harness._internal.ingest.file_parser import digest_of
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.output import FolderFile, check_output_folder, write_output_folder
-from multicast_harness._internal.site.changes import (
-    AddressRemoval,
-    FilePatch,
-    KeyCopy,
-    SiteChange,
-    SwitchCommands,
-)
-from multicast_harness._internal.site.patches import apply_hunks, format_patch
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.output import FolderFile, check_output_folder, write_output_folder
+from _mcast_site.emit.differences import apply_commands
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.draft.progress import named_switches
+from _mcast_site.ingest.edited_archives import apply_edits
+from _mcast_site.ingest.file_parser import digest_of
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import AddressRemoval, FilePatch, KeyCopy, SiteChange, SwitchCommands
+from _mcast_site.model.patches import apply_hunks, format_patch
 from ..change_check.inputs.fix_options import copy_profiles
 from ..change_check.inputs.snapshot_files import parse_snapshots
 from ..change_check.inputs.written_fix import (

@@ -7,27 +7,20 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.live_commands import is_covered
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.net.protocols.firewall.packet_sets import PacketSets
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
-from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
-from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.devices import Device, IneffectiveHook
-from multicast_harness._internal.site.firewall import IP_TOOLS, RuleLine
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Verb,
-    parse_kernel_command,
-)
-from multicast_harness._internal.site.scripts.startup_lines import (
-    StartupLine,
-    parse_startup_file,
-)
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.loading import load_ruleset
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast.net.protocols.firewall.packet_sets import PacketSets
+from _mcast.net.protocols.firewall.rules import FirewallRule
+from _mcast.net.protocols.firewall.set_matching import History, Matcher
+from _mcast.plan.types.devices import FirewallCommand
+from _mcast.secrets import HIDDEN
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.live_commands import is_covered
+from _mcast_site.model.devices import Device, IneffectiveHook
+from _mcast_site.model.firewall import IP_TOOLS, RuleLine
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Verb, parse_kernel_command
+from _mcast_site.model.scripts.startup_lines import StartupLine, parse_startup_file
 from .files import NoPatchError, PlannedFiles
 from .network import configured_network, host_network_files
 from .network_settings import Argv, Settings

@@ -10,16 +10,16 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from ipaddress import ip_address, ip_interface
 
-from multicast_harness._internal.emit.site_change import BOND
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, join_network_files
-from multicast_harness._internal.ingest.configs.read import Configuration, read
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, uplink
-from multicast_harness._internal.ingest.host_inputs import network_files
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import HostCommands, ManualEdit
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.host_settings.tools import Tool
+from _mcast_site.emit.site_change import BOND
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.file_sets import NetworkFiles, join_network_files
+from _mcast_site.ingest.configs.read import Configuration, read
+from _mcast_site.ingest.draft.hosts.uplinks import is_host, uplink
+from _mcast_site.ingest.host_inputs import network_files
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import HostCommands, ManualEdit
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.host_settings.tools import Tool
 from ..needs.running_state import failed_profiles, recorded_interfaces
 from . import network_edits as edits
 from .files import NoPatchError, PlannedFiles, unknown_lines

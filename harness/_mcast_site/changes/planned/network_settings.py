@@ -6,19 +6,14 @@ from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
-from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
-from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    Verb,
-    parse_kernel_command,
-)
-from multicast_harness._internal.site.vlan_ranges import vlans
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.ingest.configs.linux.bonds import bond_mode
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.devices import STANDARD_MTU, Device, Port
+from _mcast_site.model.host_settings.defaults import KERNEL_DEFAULTS
+from _mcast_site.model.host_settings.interfaces import bond_options, bridge_options
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_kernel_command
+from _mcast_site.model.vlan_ranges import vlans
 from .files import NoPatchError
 
 Argv = Sequence[str]

@@ -12,17 +12,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.scenario.cluster_config.old_versions import has_current_default_token
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.scenario.source.decoding import decode
-from multicast_harness._internal.scenario.topology import display_path
-from multicast_harness._internal.site.changes import SiteChange, SwitchCommands
-from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
-from multicast_harness._internal.site_options import NO_FENCING, SiteOptions
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import HarnessError
+from _mcast.scenario.cluster_config.old_versions import has_current_default_token
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.tools import CorosyncUse
+from _mcast.scenario.source.decoding import decode
+from _mcast.scenario.topology import display_path
+from _mcast.terminal import replace_unprintable
+from _mcast_site.model.changes import SiteChange, SwitchCommands
+from _mcast_site.model.host_settings.tools import TOOL_CHOICES
+from _mcast_site.site_options import NO_FENCING, SiteOptions
 
 _NAME = r'"(?:[^"\\\x00-\x1f]|\\["\\]|\\u[0-9a-f]{4})*"'
 _LINE = re.compile(rf"^# input (?P<checksum>[0-9a-f]{{8}}): (?P<name>{_NAME})\r?\n", re.MULTILINE)
@@ -73,7 +73,7 @@ def apply_to_origin(
         site = load_unchanged(recorded, options)
     except HarnessError as error:
         return [_not_applied(change, replace_unprintable(str(error))) for change in changes]
-    from multicast_harness._internal.ingest.host_systems import guess_policy  # noqa: PLC0415
+    from _mcast_site.ingest.host_systems import guess_policy  # noqa: PLC0415
 
     guessed_policy, _ = guess_policy(site)
     site.options = replace(options, fencing=fencing or _chosen_policy(variant, guessed_policy))

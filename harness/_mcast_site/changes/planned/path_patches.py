@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from contextlib import suppress
 from itertools import permutations, product
 
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.changes import FilePatch
-from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.changes import FilePatch
+from _mcast_site.model.openings import Opening, proxmox_file_rule
 from ..needs.catalogue import corosync_needs
 from ..needs.state import SiteState, link_addresses
 from .blocked_needs import dropped_packets, with_configured_firewalls

@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
-from multicast_harness._internal.secrets import HIDDEN, redact_file
-from multicast_harness._internal.site.changes import FilePatch, Hunk
+from _mcast.secrets import HIDDEN, redact_file
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import firewalld_item
+from _mcast_site.model.changes import FilePatch, Hunk
 from ..needs.state import SiteState, link_addresses
 from .files import PlannedFiles, device_path
 from .firewalls import RULE_FILES

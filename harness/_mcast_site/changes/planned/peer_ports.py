@@ -10,11 +10,11 @@ from collections.abc import Iterator, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from multicast_harness._internal.emit.differences import parse_text, supports, write_change
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.changes import CommandStatus, SwitchCommands
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.emit.differences import parse_text, supports, write_change
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.changes import CommandStatus, SwitchCommands
+from _mcast_site.model.devices import Port
+from _mcast_site.model.vlan_ranges import vlans
 from ..needs.state import SiteState
 from .files import unknown_lines
 from .network_edits import rename_interface

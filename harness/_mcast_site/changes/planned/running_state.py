@@ -6,23 +6,18 @@ import shlex
 from collections.abc import Iterator, Sequence
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostFacts
-from multicast_harness._internal.facts.hosts import RouteTable
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.host_inputs import recorded_network
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    Verb,
-    parse_kernel_command,
-)
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
+from _mcast_site.facts.hosts import RouteTable
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.configs.hooks import hooks_by_line
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.host_inputs import recorded_network
+from _mcast_site.ingest.live_commands import LIVE_NETWORK, parse_live_commands
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.inactive_interfaces import inactive_interfaces
+from _mcast_site.model.devices import Device
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_kernel_command
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from .files import NoPatchError, PlannedFiles, unknown_lines
 from .hooks import remove_hooks, repeat_exception
 from .network import configured_network, patch_network

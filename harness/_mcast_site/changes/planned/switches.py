@@ -10,34 +10,24 @@ from itertools import chain
 
 from pydantic import ValidationError
 
-from multicast_harness._internal.emit.changes import profile_defaults
-from multicast_harness._internal.emit.comparison import ALLOWED, changed_values, comparable_settings
-from multicast_harness._internal.emit.differences import (
-    apply_commands,
-    parse_text,
-    supports,
-    verify_commands,
-    write_change,
-)
-from multicast_harness._internal.emit.ios_releases import has_unified_mtu
-from multicast_harness._internal.emit.substitution import is_safe_name
-from multicast_harness._internal.emit.text_edits import (
-    access_list_edits,
-    text_edits,
-    with_appended_commands,
-)
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
-from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.draft.switches.entries import SwitchTranscriber
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.site.changes import CommandStatus, SettingKey, SwitchCommands
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from multicast_harness._internal.site.port_trees import port_tree
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.scenario.profiles import load
+from _mcast.scenario.sections.switches import Switch
+from _mcast_site.emit.changes import profile_defaults
+from _mcast_site.emit.comparison import ALLOWED, changed_values, comparable_settings
+from _mcast_site.emit.differences import apply_commands, parse_text, supports, verify_commands, write_change
+from _mcast_site.emit.ios_releases import has_unified_mtu
+from _mcast_site.emit.substitution import is_safe_name
+from _mcast_site.emit.text_edits import access_list_edits, text_edits, with_appended_commands
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.cluster_networks import parse_ipv4
+from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses
+from _mcast_site.ingest.draft.progress import named_switches
+from _mcast_site.ingest.draft.switches.entries import SwitchTranscriber
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import CommandStatus, SettingKey, SwitchCommands
+from _mcast_site.model.port_index import PortIndex, member_vlans
+from _mcast_site.model.port_trees import port_tree
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..change_check.inputs.written_fix import with_commit
 from .files import PlannedFiles, unknown_lines
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.host_systems import host_system
-from multicast_harness._internal.site.host_files import HostFile, startup_commands
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
-from multicast_harness._internal.site.scripts.startup_lines import boot_order, is_sysctl_file
+from _mcast_site.ingest.host_systems import host_system
+from _mcast_site.model.host_files import HostFile, startup_commands
+from _mcast_site.model.scripts.kernel_commands import KernelCommand
+from _mcast_site.model.scripts.startup_lines import boot_order, is_sysctl_file
 from .files import NoPatchError, PlannedFiles
 
 _OWN_FILE = "/etc/sysctl.d/99-zz-cluster.conf"

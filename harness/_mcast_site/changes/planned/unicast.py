@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from _mcast.config.cluster import ClusterConfig, Program, Transport
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast_site.ingest.load import Site
 from ..needs.cluster_versions import installed_version
 from .cluster import ALL_NODES, copies_of, parse_copy, with_setting
 from .files import NoPatchError, PlannedFiles

@@ -6,15 +6,15 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.ingest.bundles import InputFileError, open_inputs
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.load import Site, load_site
-from multicast_harness._internal.ingest.tickets.content import Content, classify_content, has_header
-from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.ingest.tickets.reading import Ticket, find_device, read_ticket
-from multicast_harness._internal.ingest.tickets.status import LineOutcome, TicketLine, TicketLineStatus
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast_site.ingest.bundles import InputFileError, open_inputs
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.load import Site, load_site
+from _mcast_site.ingest.tickets.content import Content, classify_content, has_header
+from _mcast_site.ingest.tickets.editor import Command
+from _mcast_site.ingest.tickets.reading import Ticket, find_device, read_ticket
+from _mcast_site.ingest.tickets.status import LineOutcome, TicketLine, TicketLineStatus
+from _mcast_site.site_options import NO_OPTIONS, SiteOptions
 from ..change_check.acceptance import Doubt, acceptance_key, selector
 from ..change_check.blame import Culprit
 from ..change_check.check_result import CheckResult

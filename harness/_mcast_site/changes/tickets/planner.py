@@ -12,16 +12,16 @@ from dataclasses import fields, is_dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
-from multicast_harness._internal.ingest.tickets.editor import Command, Editor, Entry
-from multicast_harness._internal.ingest.tickets.junos import JunosEditor
-from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
-from multicast_harness._internal.ingest.tickets.status import LineOutcome
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.tickets.cisco import CiscoEditor
+from _mcast_site.ingest.tickets.editor import Command, Editor, Entry
+from _mcast_site.ingest.tickets.junos import JunosEditor
+from _mcast_site.ingest.tickets.routeros import RouterOsEditor
+from _mcast_site.ingest.tickets.status import LineOutcome
 from ..change_check.blame import Culprit
 from ..change_check.check_result import CheckResult
 from ..change_check.inputs.snapshot_files import read_file

@@ -7,8 +7,8 @@ from dataclasses import asdict, dataclass, fields
 from functools import cached_property
 from typing import Any
 
-from multicast_harness._internal.ingest.tickets.status import TicketLine, TicketLineStatus
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.ingest.tickets.status import TicketLine, TicketLineStatus
+from _mcast_site.model.vlan_ranges import format_ranges
 from ..change_check.blame import Culprit
 from ..change_check.listings import describe_change
 from ..change_check.report import ChangeReport

@@ -13,24 +13,24 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.api.auditing import audit
-from multicast_harness._internal.api.site_options import parse_site_options
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT, make_parent
-from multicast_harness._internal.errors import ExitCode, write_error
-from multicast_harness._internal.output import OutputKind, check_output, check_output_folder, write_output
-from multicast_harness._internal.reporting.html.target import PAGE
-from multicast_harness._internal.scenario.file_names import SUFFIX, scenario_stem
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.variant_merging import BASE
-from multicast_harness._internal.search.audit import reproduction
-from multicast_harness._internal.search.audit.model import AuditResult
-from ..shared import common
-from ..shared.bundled import InputPath
-from ..shared.prediction_options import PredictionOptions, prediction_options
-from ..shared.progress import ProgressLine
-from ..shared.selection import variants
+from _mcast.cli.shared import common
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.cli.shared.prediction_options import PredictionOptions, prediction_options
+from _mcast.cli.shared.progress import ProgressLine
+from _mcast.cli.shared.selection import variants
+from _mcast.cli.shared.value_types import Duration
+from _mcast.engine.runner.folder import DEFAULT_PARENT, make_parent
+from _mcast.errors import ExitCode, write_error
+from _mcast.output import OutputKind, check_output, check_output_folder, write_output
+from _mcast.reporting.html.target import PAGE
+from _mcast.scenario.file_names import SUFFIX, scenario_stem
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.variant_merging import BASE
+from _mcast_site.api.auditing import audit
+from _mcast_site.api.site_options import parse_site_options
+from _mcast_site.search.audit import reproduction
+from _mcast_site.search.audit.model import AuditResult
 from ..shared.site_options import site_options
-from ..shared.value_types import Duration
 from .audit_report import Report, format_data, format_html, format_text
 from .fix_inputs import scenario_argument, without_temporary_path
 

@@ -7,14 +7,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.reporting.text.assumptions import block, counted
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.search.audit.impact import describe
-from multicast_harness._internal.search.audit.model import AuditResult, AuditStatus, FailureTrial, Finding
-from multicast_harness._internal.terminal import fit_terminal, wrap
+from _mcast.analysis.verdicts import phrases
+from _mcast.analysis.verdicts.model import Status
+from _mcast.reporting.text.assumptions import block, counted
+from _mcast.reporting.text.colour import Painter
+from _mcast.scenario.source.duration import text as seconds
+from _mcast.terminal import fit_terminal, wrap
+from _mcast_site.search.audit.impact import describe
+from _mcast_site.search.audit.model import AuditResult, AuditStatus, FailureTrial, Finding
 
 _FORMAT_VERSION = 1
 _MAX_LISTED = 3
@@ -215,7 +215,7 @@ def _trial_data(trial: FailureTrial) -> dict[str, Any]:
 
 def format_html(report: Report) -> str:
     """Format the report as a self-contained HTML page."""
-    from multicast_harness._internal.reporting.html.templating import render_template  # noqa: PLC0415  Jinja is slow to import
+    from _mcast.reporting.html.templating import render_template  # noqa: PLC0415  Jinja is slow to import
 
     status = report.result.status
     style = {AuditStatus.UNHEALTHY: "failed", AuditStatus.INTERRUPTED: "inconclusive"}.get(

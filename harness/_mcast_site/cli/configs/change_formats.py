@@ -8,23 +8,23 @@ from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import Assumption, summarize
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.listings import describe_change, location
-from multicast_harness._internal.changes.change_check.report import NEEDS_TITLE, ChangeReport
-from multicast_harness._internal.changes.change_check.report_sections import ReportSection
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import OutputKind
-from multicast_harness._internal.reporting.html.target import PAGE
-from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.reporting.results import Result
-from multicast_harness._internal.terminal import MAX_PROSE_WIDTH
-from multicast_harness._internal.testing.sharding.junit import KIND, junit
-from multicast_harness._internal.testing.sharding.record import RunResult
+from _mcast.assumptions import Assumption, summarize
+from _mcast.errors import ExitCode
+from _mcast.output import OutputKind
+from _mcast.reporting.html.target import PAGE
+from _mcast.reporting.html.templating import render_template
+from _mcast.reporting.results import Result
+from _mcast.terminal import MAX_PROSE_WIDTH
+from _mcast.testing.sharding.junit import KIND, junit
+from _mcast.testing.sharding.record import RunResult
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.change_check.listings import describe_change, location
+from _mcast_site.changes.change_check.report import NEEDS_TITLE, ChangeReport
+from _mcast_site.changes.change_check.report_sections import ReportSection
+from _mcast_site.changes.needs.delivery import Health
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
+    from _mcast_site.rollouts.rehearsal.result import Rehearsal
 
 MARKDOWN = OutputKind(name="Markdown report written by mcast", starts=(b"<!-- mcast ",))
 HTML, JUNIT = PAGE, KIND
@@ -53,7 +53,7 @@ def format_rehearsal_markdown(rehearsal: Rehearsal) -> str:
 
 def _runbook_blocks(rehearsal: Rehearsal) -> Iterator[str]:
     """Yield the text of a runbook, with each block of commands in a separate code block."""
-    from multicast_harness._internal.rollouts.rehearsal.runbook_text import PastedLine  # noqa: PLC0415
+    from _mcast_site.rollouts.rehearsal.runbook_text import PastedLine  # noqa: PLC0415
 
     lines = rehearsal.procedure_lines(width=MAX_PROSE_WIDTH)
     for is_pasted, block in groupby(lines, key=lambda line: isinstance(line, PastedLine)):

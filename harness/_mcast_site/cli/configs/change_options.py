@@ -10,9 +10,9 @@ from typing import Generic, TypeVar
 
 import click
 
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.output import OutputKind, check_output, write_output
-from ..shared import common
+from _mcast.cli.shared import common
+from _mcast.errors import ArgumentError
+from _mcast.output import OutputKind, check_output, write_output
 from ..shared.site_options import site_options
 
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -93,7 +93,7 @@ def warn_of_unused_acceptances(unmatched: Iterable[str], unmatched_losses: Itera
 @contextmanager
 def usage_errors() -> Iterator[None]:
     """Report unreadable input and invalid arguments as errors of the corresponding options."""
-    from multicast_harness._internal.ingest.bundles import InputFileError  # noqa: PLC0415  slow to import
+    from _mcast_site.ingest.bundles import InputFileError  # noqa: PLC0415  slow to import
 
     try:
         yield

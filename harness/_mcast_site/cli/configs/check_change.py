@@ -11,16 +11,16 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.engine.runner.events import PhaseEntered
-from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
-from multicast_harness._internal.terminal import fit_terminal
-from ..shared import common
-from ..shared.assumption_options import alternatives_option
-from ..shared.bundled import InputPath
-from ..shared.prediction_options import PredictionOptions, prediction_options
-from ..shared.progress import ProgressLine, announce
+from _mcast.cli.shared import common
+from _mcast.cli.shared.assumption_options import alternatives_option
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.cli.shared.prediction_options import PredictionOptions, prediction_options
+from _mcast.cli.shared.progress import ProgressLine, announce
+from _mcast.engine.runner.events import PhaseEntered
+from _mcast.engine.runner.sensitivity import alternatives_limit
+from _mcast.errors import ExitCode
+from _mcast.image_sources import SYNTAX as IMAGE_SYNTAX
+from _mcast.terminal import fit_terminal
 from .change_options import (
     ReportFile,
     change_options,
@@ -30,7 +30,7 @@ from .change_options import (
 )
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.changes.change_check.report import ChangeReport
+    from _mcast_site.changes.change_check.report import ChangeReport
 
 _HELP = """Check whether a configuration change makes any host lose traffic within its VLAN.
 
@@ -143,11 +143,11 @@ def command(  # noqa: PLR0913  one parameter for each option
         raise click.UsageError("Missing argument 'NEW' or option '--commands'.")
     announce("check-change: reading the configurations")
     # This import takes most of a second, so it comes after the first progress message.
-    from multicast_harness._internal.api.changes import check_change  # noqa: PLC0415
+    from _mcast_site.api.changes import check_change  # noqa: PLC0415
 
     outputs = _outputs(markdown, junit, html)
     if lab or boot:
-        from ..shared import notices  # noqa: PLC0415  loads the backends
+        from _mcast.cli.shared import notices  # noqa: PLC0415  loads the backends
 
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
     progress = ProgressLine(sys.stderr, 1)

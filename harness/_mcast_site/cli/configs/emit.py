@@ -6,17 +6,17 @@ import json
 
 import click
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.network import commands_from_defaults, switch_names
-from multicast_harness._internal.emit.rollout import format_precautions
-from multicast_harness._internal.emit.text import as_data, format_commands, wrap_instructions
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.terminal import terminal_width
-from ..shared import common
-from ..shared.selection import variants
-from ..shared.value_types import PlatformChoice
+from _mcast.cli.shared import common
+from _mcast.cli.shared.selection import variants
+from _mcast.cli.shared.value_types import PlatformChoice
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build
+from _mcast.scenario.source import closest
+from _mcast.terminal import terminal_width
+from _mcast_site.emit import data
+from _mcast_site.emit.network import commands_from_defaults, switch_names
+from _mcast_site.emit.rollout import format_precautions
+from _mcast_site.emit.text import as_data, format_commands, wrap_instructions
 
 _EXAMPLES = """Print the configuration commands for a scenario's switch settings.
 

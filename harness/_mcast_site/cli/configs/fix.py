@@ -11,35 +11,35 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.analysis.verdicts.verification import Verification
-from multicast_harness._internal.api.fixing import find_fix, verify_fix
-from multicast_harness._internal.api.site_options import parse_site_options
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.text import wrap_instructions
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.batch.repetitions import repetition_assumptions
-from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output_folder
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.text.assumptions import block, counted
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.search.fix.candidates import CandidateChange, Risk
-from multicast_harness._internal.search.fix.result import FixResult
-from multicast_harness._internal.search.fix.search import Fix, SearchResult
-from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap_lines
-from multicast_harness._internal.text import count
-from ..shared import common
-from ..shared.assumption_options import alternatives_option
-from ..shared.bundled import InputPath
-from ..shared.kernel_option import kernel_option
-from ..shared.prediction_options import PredictionOptions, prediction_options
-from ..shared.progress import ProgressLine, announce
-from ..shared.results import most_severe
-from ..shared.selection import check_backend, variants
+from _mcast.analysis.verdicts.verification import Verification
+from _mcast.assumptions import Assumption
+from _mcast.cli.shared import common
+from _mcast.cli.shared.assumption_options import alternatives_option
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.cli.shared.kernel_option import kernel_option
+from _mcast.cli.shared.prediction_options import PredictionOptions, prediction_options
+from _mcast.cli.shared.progress import ProgressLine, announce
+from _mcast.cli.shared.results import most_severe
+from _mcast.cli.shared.selection import check_backend, variants
+from _mcast.cli.shared.value_types import Duration, PlatformChoice
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.batch.repetitions import repetition_assumptions
+from _mcast.engine.runner.sensitivity import alternatives_limit
+from _mcast.errors import ExitCode
+from _mcast.output import check_output_folder
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.text.assumptions import block, counted
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.terminal import fit_terminal, terminal_width, wrap_lines
+from _mcast.text import count
+from _mcast_site.api.fixing import find_fix, verify_fix
+from _mcast_site.api.site_options import parse_site_options
+from _mcast_site.emit import data
+from _mcast_site.emit.text import wrap_instructions
+from _mcast_site.search.fix.candidates import CandidateChange, Risk
+from _mcast_site.search.fix.result import FixResult
+from _mcast_site.search.fix.search import Fix, SearchResult
 from ..shared.site_options import site_options
-from ..shared.value_types import Duration, PlatformChoice
 from ..shared.write_fix_option import print_next_step, write_fix_folder, write_fix_option
 from .fix_inputs import scenario_argument, without_temporary_path
 

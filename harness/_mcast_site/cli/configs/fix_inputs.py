@@ -10,13 +10,13 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.output import write_output
-from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.file_names import SUFFIX, SUFFIXES, find_in_folder
-from multicast_harness._internal.site_options import FLAGS, NO_OPTIONS, SiteOptions
+from _mcast.assumptions import Assumption
+from _mcast.engine.runner.folder import DEFAULT_PARENT
+from _mcast.errors import ScenarioError
+from _mcast.output import write_output
+from _mcast.scenario import source
+from _mcast.scenario.file_names import SUFFIX, SUFFIXES, find_in_folder
+from _mcast_site.site_options import FLAGS, NO_OPTIONS, SiteOptions
 
 _FOLDER_PREFIX = "mcast-fix-"
 _LABEL = "imported scenario"

@@ -10,18 +10,24 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.api.importing import draft_network, imported_text, read_inputs, valid_network
-from multicast_harness._internal.api.site_options import parse_site_options
-from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
-from multicast_harness._internal.changes.planned.origin import with_origin, without_origin
-from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
-from multicast_harness._internal.files import is_stream
-from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.redaction import (
+from _mcast.assumptions import MAX_SHOWN, summarize
+from _mcast.cli.shared import common
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.errors import ExitCode, Problem, ScenarioError
+from _mcast.files import is_stream
+from _mcast.output import OutputKind, check_output, is_same_file, write_output
+from _mcast.scenario import source
+from _mcast.scenario.file_names import SUFFIXES
+from _mcast.scenario.source.decoding import decode
+from _mcast_site.api.importing import draft_network, imported_text, read_inputs, valid_network
+from _mcast_site.api.site_options import parse_site_options
+from _mcast_site.changes.planned.origin import with_origin, without_origin
+from _mcast_site.ingest.bundles import STDIN, InputFileError
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.redaction import (
     device_names,
     keywords_only,
     redact_description,
@@ -29,25 +35,19 @@ from multicast_harness._internal.ingest.draft.redaction import (
     redact_vlan_name,
     redacted_lines,
 )
-from multicast_harness._internal.ingest.draft.reimport.updates import (
+from _mcast_site.ingest.draft.reimport.updates import (
     merge_draft,
     missing_entries,
     read_assumptions,
     with_import_record,
     without_existing_links,
 )
-from multicast_harness._internal.ingest.draft.text import scenario_text
-from multicast_harness._internal.ingest.file_parser import FileStatus
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.valid_draft import validate_text
-from multicast_harness._internal.output import OutputKind, check_output, is_same_file, write_output
-from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.scenario.source.decoding import decode
-from multicast_harness._internal.site.names import source_device
-from multicast_harness._internal.site_options import SiteOptions
-from ..shared import common
-from ..shared.bundled import InputPath
+from _mcast_site.ingest.draft.text import scenario_text
+from _mcast_site.ingest.file_parser import FileStatus
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.valid_draft import validate_text
+from _mcast_site.model.names import source_device
+from _mcast_site.site_options import SiteOptions
 from ..shared.site_options import site_options
 
 _JSON = OutputKind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))

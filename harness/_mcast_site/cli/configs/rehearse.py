@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.output import check_output_folder
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.terminal import terminal_width
-from ..shared import common
-from ..shared.bundled import InputPath
-from ..shared.progress import ProgressLine, announce
+from _mcast.cli.shared import common
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.cli.shared.progress import ProgressLine, announce
+from _mcast.cli.shared.value_types import Duration
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.output import check_output_folder
+from _mcast.scenario.file_names import SUFFIXES
+from _mcast.terminal import terminal_width
 from ..shared.site_options import site_options
-from ..shared.value_types import Duration
 from .change_options import (
     ReportFile,
     change_options,
@@ -29,7 +29,7 @@ from .change_options import (
 )
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
+    from _mcast_site.rollouts.rehearsal.result import Rehearsal
 
 _HELP = """Rehearse a rollout in a replica of the site, and find an order in which the cluster stays healthy.
 
@@ -137,10 +137,10 @@ def command(
         raise click.UsageError("Missing argument 'NEW', or option '--commands', '--steps-file' or '--step'.")
     announce("rehearse: reading the configurations")
     # These imports take most of a second, so they come after the first progress message.
-    from multicast_harness._internal.api.rehearsing import rehearse  # noqa: PLC0415
-    from multicast_harness._internal.rollouts.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
-    from multicast_harness._internal.scenario.file_names import SUFFIX  # noqa: PLC0415
-    from ..shared import notices  # noqa: PLC0415
+    from _mcast.cli.shared import notices  # noqa: PLC0415
+    from _mcast.scenario.file_names import SUFFIX  # noqa: PLC0415
+    from _mcast_site.api.rehearsing import rehearse  # noqa: PLC0415
+    from _mcast_site.rollouts.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--write-scenario")
@@ -216,7 +216,7 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
-    from multicast_harness._internal.rollouts.rehearsal.page import format_page  # noqa: PLC0415
+    from _mcast_site.rollouts.rehearsal.page import format_page  # noqa: PLC0415
     from . import change_formats as formats  # noqa: PLC0415  slow to import
 
     choices = (

@@ -11,20 +11,20 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
-from multicast_harness._internal.case.presentation.text import case_lines
-from multicast_harness._internal.case.regression import SCENARIO, NoScenarioError
-from multicast_harness._internal.case.run import Case, CaseInterrupt
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output, check_output_folder, is_same_file, write_output
-from multicast_harness._internal.reporting.html.target import PAGE
-from multicast_harness._internal.scenario.file_names import SUFFIX, SUFFIXES
-from ..shared import common
-from ..shared.bundled import InputPath
-from ..shared.notices import REPLICA_LIMITS, note_missing_kernel, show_preliminary
-from ..shared.progress import ProgressLine
+from _mcast.cli.shared import common
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.cli.shared.notices import REPLICA_LIMITS, note_missing_kernel, show_preliminary
+from _mcast.cli.shared.progress import ProgressLine
+from _mcast.cli.shared.value_types import Duration
+from _mcast.errors import ExitCode
+from _mcast.output import check_output, check_output_folder, is_same_file, write_output
+from _mcast.reporting.html.target import PAGE
+from _mcast.scenario.file_names import SUFFIX, SUFFIXES
+from _mcast_site.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
+from _mcast_site.case.presentation.text import case_lines
+from _mcast_site.case.regression import SCENARIO, NoScenarioError
+from _mcast_site.case.run import Case, CaseInterrupt
 from ..shared.site_options import diagnosed_flow_option, site_options
-from ..shared.value_types import Duration
 from ..shared.write_fix_option import print_next_step, write_fix_folder, write_fix_option
 from .read import file_lines, painter, report_unrecognised
 

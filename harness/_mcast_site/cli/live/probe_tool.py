@@ -9,8 +9,8 @@ from importlib import import_module
 
 import click
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.probes.__main__ import TOOLS
+from _mcast.errors import ExitCode
+from _mcast_site.probes.__main__ import TOOLS
 
 
 def probe_tool(name: str) -> click.Command:

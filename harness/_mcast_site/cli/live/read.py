@@ -13,23 +13,23 @@ from dataclasses import replace
 
 import click
 
-from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
-from multicast_harness._internal.case.reading import Reading, apply_rules, qualify_excerpt
-from multicast_harness._internal.diagnosis import Cause, CauseEvidence
-from multicast_harness._internal.diagnosis.formatting import format_locations
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts import Members
-from multicast_harness._internal.ingest.bundles import Snapshot
-from multicast_harness._internal.ingest.file_parser import CAPTURE
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.site.flows import parse_flow
-from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap, wrap_lines
-from multicast_harness._internal.text import abbreviate
-from ..shared import common
-from ..shared.bundled import InputPath
+from _mcast.assumptions import MAX_SHOWN, Assumption, summarize
+from _mcast.cli.shared import common
+from _mcast.cli.shared.bundled import InputPath
+from _mcast.errors import ExitCode
+from _mcast.reporting.text.colour import Painter
+from _mcast.terminal import fit_terminal, terminal_width, wrap, wrap_lines
+from _mcast.text import abbreviate
+from _mcast_site.case.reading import Reading, apply_rules, qualify_excerpt
+from _mcast_site.diagnosis import Cause, CauseEvidence
+from _mcast_site.diagnosis.formatting import format_locations
+from _mcast_site.facts import Members
+from _mcast_site.ingest.bundles import Snapshot
+from _mcast_site.ingest.file_parser import CAPTURE
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.flows import parse_flow
 from ..shared.site_options import diagnosed_flow_option
 
 _MAX_FACTS = 12

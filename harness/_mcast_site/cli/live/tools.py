@@ -7,9 +7,9 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.collect.tools_file import SHEBANG, build_tools_file
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import OutputKind, write_output
+from _mcast.errors import ExitCode
+from _mcast.output import OutputKind, write_output
+from _mcast_site.collect.tools_file import SHEBANG, build_tools_file
 
 _EXAMPLES = """Bundle the probe tools (collect, listen, omping, ssmping and others) into a single file.
 

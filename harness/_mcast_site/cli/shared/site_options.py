@@ -7,12 +7,12 @@ from typing import Any, TypeVar
 
 import click
 
-from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
-from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
-from multicast_harness._internal.site.flows import SYNTAX
-from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
-from multicast_harness._internal.site_options import FLAGS, MULTICAST_STATES
-from .value_types import PlatformChoice
+from _mcast.cli.shared.value_types import PlatformChoice
+from _mcast.image_sources import SYNTAX as IMAGE_SYNTAX
+from _mcast_site.api.site_options import FENCING_POLICIES, platform_names
+from _mcast_site.model.flows import SYNTAX
+from _mcast_site.model.host_settings.tools import TOOL_CHOICES
+from _mcast_site.site_options import FLAGS, MULTICAST_STATES
 
 _F = TypeVar("_F", bound=Callable[..., object])
 _NEED_SYNTAX = "tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]"

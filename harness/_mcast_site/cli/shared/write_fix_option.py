@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING
 
 import click
 
-from . import common
+from _mcast.cli.shared import common
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.changes.planned.folder import WrittenFix
-    from multicast_harness._internal.site.changes import SiteChange
+    from _mcast_site.changes.planned.folder import WrittenFix
+    from _mcast_site.model.changes import SiteChange
 
 write_fix_option = click.option(
     "--write-fix",
@@ -24,8 +24,8 @@ write_fix_option = click.option(
 
 def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | None:
     """Write a fix. Return None, after printing the reason, if there is no fix that can be written."""
-    from multicast_harness._internal.api.writing import write_fix  # noqa: PLC0415  loads the change check
-    from multicast_harness._internal.changes.planned.folder import UnwritableFixError  # noqa: PLC0415
+    from _mcast_site.api.writing import write_fix  # noqa: PLC0415  loads the change check
+    from _mcast_site.changes.planned.folder import UnwritableFixError  # noqa: PLC0415
 
     try:
         return write_fix(change, folder)

@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from multicast_harness._internal.facts.event_kinds import (
-    NO_ACTIVE_MEMBER,
-    EventKind,
-)
-from multicast_harness._internal.facts.logs import LogEvent
+from _mcast_site.facts.event_kinds import NO_ACTIVE_MEMBER, EventKind
+from _mcast_site.facts.logs import LogEvent
 from .types import Timeline
 
 _RECENT_S = 86400.0

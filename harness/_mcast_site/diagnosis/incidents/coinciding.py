@@ -13,14 +13,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.facts.log_context import (
-    LogContext,
-    MessageTemplate,
-    Severity,
-)
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.observation import Place
-from multicast_harness._internal.facts.pacemaker import PACEMAKER_PROGRAMS
+from _mcast_site.facts.log_context import LogContext, MessageTemplate, Severity
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.pacemaker import PACEMAKER_PROGRAMS
 from ..cause_types import Cause
 from ..fact_index import FactIndex
 from .context import clock_shift, device_of, first_failure

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.facts.event_kinds import HOST_EVENTS
-from multicast_harness._internal.facts.log_context import LogContext
-from multicast_harness._internal.facts.logs import LogEvent, classify_event
+from _mcast_site.facts.event_kinds import HOST_EVENTS
+from _mcast_site.facts.log_context import LogContext
+from _mcast_site.facts.logs import LogEvent, classify_event
 from ..fact_index import FactIndex
 from .merge import shift_to_year
 from .types import Incident, Timeline

@@ -6,14 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, Fact
-from multicast_harness._internal.facts.hosts import CorosyncUnreachable, KnetLink
-from multicast_harness._internal.facts.logs import (
-    EventKind,
-    LogEvent,
-    NodeLog,
-    SuspendedCorosync,
-)
+from _mcast_site.facts import ClusterLink, ClusterSeen, Fact
+from _mcast_site.facts.hosts import CorosyncUnreachable, KnetLink
+from _mcast_site.facts.logs import EventKind, LogEvent, NodeLog, SuspendedCorosync
 from ..traffic import Traffic
 from .types import Incident, Timeline
 

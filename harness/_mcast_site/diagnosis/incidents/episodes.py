@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts.event_kinds import NETWORKING_OFF
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.triggers import TriggerKind
+from _mcast_site.facts.event_kinds import NETWORKING_OFF
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.triggers import TriggerKind
 from ..fact_index import FactIndex
 from .context import find_activities
 from .tracker import HOST_RESET

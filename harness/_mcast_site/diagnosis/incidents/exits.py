@@ -5,12 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts.event_kinds import (
-    UNIT_FAILED,
-    UNLOADING,
-    EventKind,
-)
-from multicast_harness._internal.facts.logs import LogEvent
+from _mcast_site.facts.event_kinds import UNIT_FAILED, UNLOADING, EventKind
+from _mcast_site.facts.logs import LogEvent
 
 AFTER_ERROR = "it unloaded its services after an error"
 _ERRORS = frozenset(

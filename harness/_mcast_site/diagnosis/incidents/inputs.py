@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.facts.log_context import LogContext
-from multicast_harness._internal.facts.logs import EventKind, NodeLog
+from _mcast_site.facts import Fact
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.facts.log_context import LogContext
+from _mcast_site.facts.logs import EventKind, NodeLog
 from ..traffic import Traffic
 from .alarms import select_alarming
 from .current_state import is_whole_now, without_past_incidents

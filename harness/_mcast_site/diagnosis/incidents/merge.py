@@ -9,11 +9,11 @@ from datetime import UTC, datetime
 from itertools import pairwise
 from statistics import median_low
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS, LineOrder
-from multicast_harness._internal.facts.logs import EventKind, LogEvent, NodeLog
-from multicast_harness._internal.facts.procedures import UnfinishedProcedure
-from multicast_harness._internal.facts.text import format_duration, name_node
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.facts.event_kinds import VRRP_EVENTS, LineOrder
+from _mcast_site.facts.logs import EventKind, LogEvent, NodeLog
+from _mcast_site.facts.procedures import UnfinishedProcedure
+from _mcast_site.facts.text import format_duration, name_node
 from .procedures import find_unfinished
 
 _MIN_SKEW_S = 2.0

@@ -6,8 +6,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from math import inf
 
-from multicast_harness._internal.facts.event_kinds import NEEDS_RESTART, EventKind
-from multicast_harness._internal.facts.logs import LogEvent
+from _mcast_site.facts.event_kinds import NEEDS_RESTART, EventKind
+from _mcast_site.facts.logs import LogEvent
 
 _REMOVAL_S = 30.0
 """The longest time between the departure of a running node and the reload that removes it."""

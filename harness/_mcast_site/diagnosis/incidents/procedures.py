@@ -6,13 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
-from multicast_harness._internal.facts.logs import EventKind, LogEvent, NodeLog
-from multicast_harness._internal.facts.procedures import (
-    COROSYNC_GROUP,
-    Procedure,
-    ProcedureStep,
-    UnfinishedProcedure,
-)
+from _mcast_site.facts.logs import EventKind, LogEvent, NodeLog
+from _mcast_site.facts.procedures import COROSYNC_GROUP, Procedure, ProcedureStep, UnfinishedProcedure
 
 _RESTARTS = frozenset({EventKind.BOOT, EventKind.STARTED, EventKind.STOPPING, EventKind.EXITED})
 _RECENT_S = 3600.0

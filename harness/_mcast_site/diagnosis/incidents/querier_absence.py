@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts import Fact, Family, QuerierSeen, Snooping
-from multicast_harness._internal.facts.logs import EventKind
-from multicast_harness._internal.facts.switch_state import SwitchEventKind
-from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
-from multicast_harness._internal.site.devices import Device, State
-from multicast_harness._internal.site.names import match_device_name
+from _mcast_site.facts import Fact, Family, QuerierSeen, Snooping
+from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.switch_state import SwitchEventKind
+from _mcast_site.facts.triggers import Trigger, TriggerKind
+from _mcast_site.model.devices import Device, State
+from _mcast_site.model.names import match_device_name
 from ..cluster_ports import ClusterPorts
 from ..fact_index import FactIndex
 from .context import first_failure, onset_time

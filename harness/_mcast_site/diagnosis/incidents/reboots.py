@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.triggers import Trigger, TriggerKind
 from ..fact_index import FactIndex
 from .tracker import HOST_RESET
 from .types import Incident

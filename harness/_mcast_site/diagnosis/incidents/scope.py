@@ -6,17 +6,10 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.facts.event_kinds import (
-    FENCING_FAILED,
-    MEMBER_LOST,
-)
-from multicast_harness._internal.facts.logs import (
-    EventKind,
-    LogEvent,
-    describe_event,
-)
-from multicast_harness._internal.facts.text import name_nodes
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.facts.event_kinds import FENCING_FAILED, MEMBER_LOST
+from _mcast_site.facts.logs import EventKind, LogEvent, describe_event
+from _mcast_site.facts.text import name_nodes
 from .merge import Coverage, MergedLogs
 from .tracker import HOST_RESET
 from .types import Incident, Scope

@@ -18,14 +18,9 @@ from enum import Enum
 from functools import partial
 from typing import NamedTuple
 
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.switch_state import (
-    PortState,
-    SwitchEvent,
-    SwitchEventKind,
-    SwitchTime,
-)
-from multicast_harness._internal.facts.triggers import TriggerKind
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.switch_state import PortState, SwitchEvent, SwitchEventKind, SwitchTime
+from _mcast_site.facts.triggers import TriggerKind
 from ..fact_index import FactIndex
 from .context import calendar_shift, onset_time
 from .current_state import SAME_STATE_S, latest_status, status_time

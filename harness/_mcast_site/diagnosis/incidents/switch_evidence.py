@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.switch_state import (
+from _mcast_site.facts import Fact
+from _mcast_site.facts.switch_state import (
     PortCounters,
     PortStatus,
     SwitchClock,
@@ -14,14 +14,9 @@ from multicast_harness._internal.facts.switch_state import (
     SwitchLog,
     SwitchUptime,
 )
-from multicast_harness._internal.facts.traffic import LldpNeighbour
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.names import (
-    match_device_name,
-    match_port_name,
-    mentions,
-    source_device,
-)
+from _mcast_site.facts.traffic import LldpNeighbour
+from _mcast_site.model.devices import Port
+from _mcast_site.model.names import match_device_name, match_port_name, mentions, source_device
 from ..cause_types import FaultSite
 from ..cluster_ports import Attachment, ClusterPorts, may_carry
 from ..fact_index import FactIndex

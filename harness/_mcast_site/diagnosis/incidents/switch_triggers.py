@@ -6,15 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.switch_state import (
-    PortState,
-    SwitchEvent,
-    SwitchEventKind,
-)
-from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
+from _mcast_site.facts import Fact
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.switch_state import PortState, SwitchEvent, SwitchEventKind
+from _mcast_site.facts.triggers import Trigger, TriggerKind
 from ..fact_index import FactIndex
 from .context import onset_time
 from .current_state import SAME_STATE_S

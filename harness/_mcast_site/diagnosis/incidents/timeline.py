@@ -8,19 +8,10 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import pairwise
 
-from multicast_harness._internal.facts.event_kinds import (
-    HOST_EVENTS,
-    MEMBER_LOST,
-    VRRP_EVENTS,
-    EventKind,
-)
-from multicast_harness._internal.facts.logs import (
-    LogEvent,
-    NodeLog,
-    classify_event,
-)
-from multicast_harness._internal.facts.text import format_duration, name_nodes
-from multicast_harness._internal.facts.traffic import MAX_KNET_OVERHEAD
+from _mcast_site.facts.event_kinds import HOST_EVENTS, MEMBER_LOST, VRRP_EVENTS, EventKind
+from _mcast_site.facts.logs import LogEvent, NodeLog, classify_event
+from _mcast_site.facts.text import format_duration, name_nodes
+from _mcast_site.facts.traffic import MAX_KNET_OVERHEAD
 from .exits import AFTER_ERROR, mark_error_exits
 from .merge import MergedLogs, merge_logs
 from .planned_changes import without_planned_changes

@@ -8,7 +8,8 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from itertools import chain
 
-from multicast_harness._internal.facts.event_kinds import (
+from _mcast.config.corosync_messages import is_link_recovery
+from _mcast_site.facts.event_kinds import (
     CPG_BLOCKED,
     HOST_EVENTS,
     MEMBER_LOST,
@@ -17,8 +18,7 @@ from multicast_harness._internal.facts.event_kinds import (
     EventKind,
     is_transitional,
 )
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.site.corosync_messages import is_link_recovery
+from _mcast_site.facts.logs import LogEvent
 from .merge import MergedLogs
 from .types import LinkOutage, NodeState
 

@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from enum import Enum
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.observation import Place
-from multicast_harness._internal.facts.procedures import UnfinishedProcedure
+from _mcast.assumptions import Assumption
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.procedures import UnfinishedProcedure
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.facts import Fact, Pinged
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
+from _mcast_site.facts import Fact, Pinged
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import (
     BacklogCounters,
     Bond,
     Interface,
@@ -23,8 +23,8 @@ from multicast_harness._internal.facts.hosts import (
     UdpCounters,
     UdpSocket,
 )
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.traffic import COROSYNC_PORT
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.traffic import COROSYNC_PORT
 from ..causes import Cause
 from ..fact_index import FactIndex
 from ..ranking import cited_facts

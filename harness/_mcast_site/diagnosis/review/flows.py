@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.facts import Fact, Filtered, HostFilter
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.flows import MembershipList
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import RouteTable, UdpSocket
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.site.flows import FlowOrigin
+from _mcast_site.facts import Fact, Filtered, HostFilter
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.flows import MembershipList
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import RouteTable, UdpSocket
+from _mcast_site.facts.names import join_names
+from _mcast_site.model.flows import FlowOrigin
 from ..fact_index import FactIndex
 from ..flow_inference import is_housekeeping
 from ..topics.firewall.flows import reply_flow

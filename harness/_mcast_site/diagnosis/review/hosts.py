@@ -4,16 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    CorosyncSettings,
-    CorosyncUnreachable,
-    RouteTable,
-)
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.traffic import CorosyncVersion
-from multicast_harness._internal.site.hosts import TUNNELS
+from _mcast_site.facts import Fact
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import CorosyncSettings, CorosyncUnreachable, RouteTable
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.traffic import CorosyncVersion
+from _mcast_site.model.hosts import TUNNELS
 from ..corosync_settings import unloaded_settings
 from ..fact_index import FactIndex
 from ..topics.hosts.configured_state import Deviation, deviations

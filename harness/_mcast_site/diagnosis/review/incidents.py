@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.facts import Fact, Place
-from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS, EventKind
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.logs import LogEvent, classify_event
-from multicast_harness._internal.facts.procedures import Procedure
+from _mcast_site.facts import Fact, Place
+from _mcast_site.facts.event_kinds import VRRP_EVENTS, EventKind
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.logs import LogEvent, classify_event
+from _mcast_site.facts.procedures import Procedure
 from ..incidents.alarms import subject_of
 from ..incidents.types import Timeline
 from ..topics.vrrp.outages import DAY_S, harmless_places, is_recent, notable_failures

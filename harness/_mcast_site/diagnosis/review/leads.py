@@ -5,23 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.facts import ClusterSeen, Fact
-from multicast_harness._internal.facts.event_kinds import (
-    HOST_EVENTS,
-    MEMBER_LOST,
-    VRRP_EVENTS,
-    EventKind,
-)
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    BridgePort,
-    Interface,
-    LinkMode,
-    ServiceState,
-)
-from multicast_harness._internal.facts.logs import LogEvent, classify_event
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.text import name_node
+from _mcast_site.facts import ClusterSeen, Fact
+from _mcast_site.facts.event_kinds import HOST_EVENTS, MEMBER_LOST, VRRP_EVENTS, EventKind
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import BridgePort, Interface, LinkMode, ServiceState
+from _mcast_site.facts.logs import LogEvent, classify_event
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.text import name_node
 from ..advice import missing_commands
 from ..assessment import NextStep
 from ..causes import CAUSES_BY_KEY

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.facts import (
+from _mcast_site.facts import (
     Filtered,
     HostFilter,
     NoQuerier,
@@ -16,9 +16,9 @@ from multicast_harness._internal.facts import (
     QuerierSeen,
     Snooping,
 )
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.names import join_names
 from ..cluster_location import addresses_with_guessed_vlan
 from ..cluster_ports import ClusterPorts
 from ..fact_index import FactIndex

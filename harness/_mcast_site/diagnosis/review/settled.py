@@ -10,21 +10,16 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.gaps import (
-    Gap,
-    GapKind,
-    Selection,
-    SwitchSetting,
-)
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
-from multicast_harness._internal.net.protocols.firewall.rules import Chain, FirewallRule
-from multicast_harness._internal.site.devices import vlan_subject
-from multicast_harness._internal.site.hosts import TUNNELS
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP
+from _mcast.net.protocols.firewall.rules import Chain, FirewallRule
+from _mcast_site.facts import Place
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.gaps import Gap, GapKind, Selection, SwitchSetting
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.model.devices import vlan_subject
+from _mcast_site.model.hosts import TUNNELS
 from ..cluster_ports import ClusterPorts, may_carry
 from ..fact_index import FactIndex
 from ..incidents.current_state import latest_status

@@ -9,21 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal import facts as f
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    CAPACITY_SETTINGS,
-    Interface,
-    QuorumDevice,
-)
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.patterns import (
-    MEMBERSHIP_S,
-)
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.terminal import replace_unprintable
+from _mcast_site import facts as f
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import CAPACITY_SETTINGS, Interface, QuorumDevice
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.patterns import MEMBERSHIP_S
 from ..causes import Cause
 from ..fact_index import FactIndex
 from ..incidents.context import find_activities

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts.observation import DescribedFact
+from _mcast_site.facts.observation import DescribedFact
 from ..cause_types import FaultSite, KnownCause
 from ..fact_index import FactIndex
 from ..findings import RuleFinding, make_finding

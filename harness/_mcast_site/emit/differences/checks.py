@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.base.line_coverage import Clause
 from .. import data
 from ..effects import EffectTable
 from .model import Setting

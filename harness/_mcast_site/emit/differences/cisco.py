@@ -5,20 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
-from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor, walk_entries
-from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.tickets import cisco_syntax as syntax
+from _mcast_site.ingest.tickets.cisco import CiscoEditor, walk_entries
+from _mcast_site.ingest.tickets.cisco_access_lists import (
     NUMBERED_RULE,
     is_access_list,
     is_remark,
     sequenced_entries,
     split_sequence,
 )
-from multicast_harness._internal.ingest.tickets.cisco_settings import ALLOWED, EOS, IOS, NXOS
-from multicast_harness._internal.ingest.tickets.editor import Entry
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.ingest.tickets.cisco_settings import ALLOWED, EOS, IOS, NXOS
+from _mcast_site.ingest.tickets.editor import Entry
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from .cisco_blocks import GENERATED, CiscoDraft
 from .cisco_globals import is_block, vlan_set_lines, write_configuration
 from .cisco_interfaces import setting_of, with_ranges

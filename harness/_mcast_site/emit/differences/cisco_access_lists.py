@@ -11,14 +11,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise
 
-from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
-    RULE,
-    is_remark,
-    sequenced_entries,
-    split_sequence,
-)
-from multicast_harness._internal.ingest.tickets.cisco_settings import EOS, IOS
-from multicast_harness._internal.ingest.tickets.editor import Entry
+from _mcast_site.ingest.tickets.cisco_access_lists import RULE, is_remark, sequenced_entries, split_sequence
+from _mcast_site.ingest.tickets.cisco_settings import EOS, IOS
+from _mcast_site.ingest.tickets.editor import Entry
 from .cisco_blocks import CiscoDraft, write_block
 from .model import Edit, UnwritableError
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
-from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
-from multicast_harness._internal.ingest.tickets.cisco_settings import NXOS
-from multicast_harness._internal.ingest.tickets.cisco_syntax import setting_key
-from multicast_harness._internal.ingest.tickets.editor import Entry
+from _mcast_site.ingest.tickets import cisco_syntax as syntax
+from _mcast_site.ingest.tickets.cisco import CiscoEditor
+from _mcast_site.ingest.tickets.cisco_settings import NXOS
+from _mcast_site.ingest.tickets.cisco_syntax import setting_key
+from _mcast_site.ingest.tickets.editor import Entry
 from .model import ChangeDraft
 
 CiscoDraft = ChangeDraft[CiscoEditor]

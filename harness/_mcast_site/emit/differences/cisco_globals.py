@@ -9,10 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
-from multicast_harness._internal.ingest.tickets.cisco_access_lists import is_access_list
-from multicast_harness._internal.ingest.tickets.editor import Entry
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.ingest.tickets import cisco_syntax as syntax
+from _mcast_site.ingest.tickets.cisco_access_lists import is_access_list
+from _mcast_site.ingest.tickets.editor import Entry
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from .cisco_access_lists import write_access_list
 from .cisco_blocks import GENERATED, CiscoDraft, compare_lines, find_block, negate, write_block
 from .cisco_interfaces import write_interfaces

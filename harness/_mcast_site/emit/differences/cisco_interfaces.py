@@ -7,11 +7,11 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.tickets.cisco_settings import ALLOWED, IOS, NXOS
-from multicast_harness._internal.ingest.tickets.cisco_syntax import channel_protocol, setting_key
-from multicast_harness._internal.ingest.tickets.editor import Entry
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.tickets.cisco_settings import ALLOWED, IOS, NXOS
+from _mcast_site.ingest.tickets.cisco_syntax import channel_protocol, setting_key
+from _mcast_site.ingest.tickets.editor import Entry
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from .cisco_blocks import CiscoDraft, compare_lines, find_block, negate, write_block
 from .model import Edit
 

@@ -5,13 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets.junos import (
-    JunosEditor,
-    Statement,
-    format_path,
-    has_one_value,
-)
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.tickets.junos import JunosEditor, Statement, format_path, has_one_value
 from .model import (
     ChangeDraft,
     CommandDialect,

@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Generic, NamedTuple, TypeVar
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets.editor import Command, Editor, Entry
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.tickets.editor import Command, Editor, Entry
+from _mcast_site.model.devices import Device
 from ..effects import EffectTable
 
 _E = TypeVar("_E", bound=Editor)

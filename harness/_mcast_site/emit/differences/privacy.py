@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.secrets import HIDDEN, redact, redact_lines
+from _mcast.secrets import HIDDEN, redact, redact_lines
 
 SECRET = "it may contain a secret"  # noqa: S105  a reason, not a password
 _COMMENT_MARKS = re.compile(r"[#!;\"]|/\*|<!--")

@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import WORD
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets.routeros import (
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.switches.routeros_tables import WORD
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.tickets.routeros import (
     BRIDGE_VLANS,
     RULE_MENU,
     Item,
@@ -17,7 +17,7 @@ from multicast_harness._internal.ingest.tickets.routeros import (
     listed,
     vlan_ids,
 )
-from multicast_harness._internal.site.devices import vlan_subject
+from _mcast_site.model.devices import vlan_subject
 from .model import (
     ChangeDraft,
     CommandDialect,

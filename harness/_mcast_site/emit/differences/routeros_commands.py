@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.tickets.editor import CommandError
-from multicast_harness._internal.ingest.tickets.routeros import (
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.tickets.editor import CommandError
+from _mcast_site.ingest.tickets.routeros import (
     BONDS,
     BRIDGE_PORTS,
     BRIDGE_VLANS,

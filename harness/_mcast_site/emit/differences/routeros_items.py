@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.tickets.routeros import (
+from _mcast_site.ingest.tickets.routeros import (
     BONDS,
     BRIDGE_PORTS,
     BRIDGE_VLANS,
@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.tickets.routeros import (
     listed,
     vlan_ids,
 )
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.model.vlan_ranges import format_ranges
 
 BRIDGES = "interface bridge"
 _MENU_DEFAULTS = {

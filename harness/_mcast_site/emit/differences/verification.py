@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets.editor import Command, Editor
-from multicast_harness._internal.site.devices import Device, Feature, Port, RoutedInterface, Settings
-from multicast_harness._internal.site.switchports import switchports
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.tickets.editor import Command, Editor
+from _mcast_site.model.devices import Device, Feature, Port, RoutedInterface, Settings
+from _mcast_site.model.switchports import switchports
 from .model import Script, Setting, ShownSection, Version
 from .versions import CACHE_SIZE, State, dialect_of, join_lines, parse_text, version_of
 

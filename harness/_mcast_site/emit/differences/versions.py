@@ -9,14 +9,11 @@ from functools import cache, lru_cache
 from pkgutil import resolve_name
 from typing import Any
 
-from multicast_harness._internal.ingest.configs.read import Configuration, read
-from multicast_harness._internal.ingest.configs.switches.port_model import (
-    keep_default_state,
-    wrongly_assumed_down,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.switch_state import with_reported_mtu
+from _mcast_site.ingest.configs.read import Configuration, read
+from _mcast_site.ingest.configs.switches.port_model import keep_default_state, wrongly_assumed_down
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.switch_state import with_reported_mtu
 from .model import CommandDialect, EditorLine, Version
 
 State = Configuration | SiteSwitch

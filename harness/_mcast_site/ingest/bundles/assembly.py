@@ -11,8 +11,8 @@ from datetime import UTC
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.scenario.source.decoding import decode
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.source.decoding import decode
 from ..outputs.base.log_lines import is_log_line
 from . import backups, collected, content, limits, pvereport, sosreport, trees
 from .limits import InputFileError

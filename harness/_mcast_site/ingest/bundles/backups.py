@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.text import abbreviate
+from _mcast.assumptions import AssumptionCode
+from _mcast.text import abbreviate
 from .model import Inputs, Member, MemberKind, Unread
 from .names import host_name, join, splits
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from multicast_harness._internal.site.scripts.boot_files import is_executed
+from _mcast_site.model.scripts.boot_files import is_executed
 from .model import MemberKind
 
 _DEBRIS = re.compile(

@@ -6,14 +6,10 @@ import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.collect.commands import LISTINGS
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.scripts.startup_lines import (
-    SYSCTL_CONF,
-    SYSCTL_LINK,
-    is_sysctl_file,
-)
-from multicast_harness._internal.terminal import escape_name
+from _mcast.secrets import redact
+from _mcast.terminal import escape_name
+from _mcast_site.collect.commands import LISTINGS
+from _mcast_site.model.scripts.startup_lines import SYSCTL_CONF, SYSCTL_LINK, is_sysctl_file
 from .catalogue import file_kind
 from .limits import InputFileError
 from .model import Inputs, Member, MemberKind, Snapshot, Unread, parse_iso_time

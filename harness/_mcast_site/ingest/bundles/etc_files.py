@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from multicast_harness._internal.site.scripts.boot_files import Reach, is_executed, reach_of_file
-from multicast_harness._internal.site.scripts.boot_software import without_comments
+from _mcast.config.boot_software import without_comments
+from _mcast_site.model.scripts.boot_files import Reach, is_executed, reach_of_file
 from .catalogue import file_kind
 
 NETWORK_UNIT = re.compile(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.errors import ExitCode, HarnessError
+from _mcast.errors import ExitCode, HarnessError
 
 MAX_CONFIGURATION_BYTES = 16_000_000
 """The maximum size of a configuration file. A chassis with a thousand ports needs a few megabytes."""

@@ -15,7 +15,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import IO, Self
 
-from multicast_harness._internal.terminal import escape_name
+from _mcast.terminal import escape_name
 from . import content, limits, sosreport
 from .catalogue import is_debris, is_log_name, is_secret, is_status_file, only_resembles_secret
 from .limits import EncodingError, InputFileError, LimitError, format_size

@@ -11,8 +11,8 @@ from typing import BinaryIO, cast
 
 import webencodings
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.scenario.source.decoding import decode
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.scenario.source.decoding import decode
 from .content import CHUNK_BYTES, Opener, from_bytes, reading
 from .limits import MAX_CONFIGURATION_BYTES, InputFileError, format_size
 

@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.secrets import redact
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.secrets import redact
 from ..configs.linux.proxmox.files import FirewallFile, FirewallScope, parse_firewall_file
 from .model import Inputs, Member, Snapshot, Unread
 

@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from .catalogue import command_kind, file_kind, has_network_settings
 from .model import Inputs, Member, MemberKind, Snapshot, Unread, parse_iso_time, unread_item
 from .names import base_name, host_name

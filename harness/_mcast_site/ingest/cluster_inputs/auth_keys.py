@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from statistics import mode
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..bundles import Member
 
 _NODE_RECORD = "commands/node.json"

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, parse_hosts
+from _mcast.config.etc_hosts import HOSTS_FILE, parse_hosts
 from ..bundles import Member
 
 

@@ -12,9 +12,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.model.names import match_device_name
 from ..configs.base.line_coverage import LineStatus
 from ..configs.linux.decisions import UNKNOWN_COMMAND
 from ..configs.linux.ifupdown import INCLUDES_FILES

@@ -15,8 +15,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.config.cluster import ClusterConfig, ClusterNode
+from _mcast_site.model.names import match_device_name
 from ..configs.read import Configuration
 from ..draft.hosts.uplinks import uplink_at
 

@@ -17,13 +17,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostFacts
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.descriptions import INTERFACE
-from multicast_harness._internal.site.names import source_device
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
+from _mcast_site.facts import Fact
+from _mcast_site.facts.hosts import BridgeVlans, Interface
+from _mcast_site.model.descriptions import INTERFACE
+from _mcast_site.model.names import source_device
 from ..bundles import Member
 from ..configs.linux.running_state import Listings
 from ..configs.read import Configuration

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import asdict, fields
 
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program, Ring
-from multicast_harness._internal.site.devices import (
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, Ring
+from _mcast_site.model.devices import (
     Bridge,
     Device,
     Feature,
@@ -18,9 +18,9 @@ from multicast_harness._internal.site.devices import (
     Vlan,
     state,
 )
-from multicast_harness._internal.site.port_flags import enabled_flags
-from multicast_harness._internal.site.tree_settings import TreeScopeSettings
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.model.port_flags import enabled_flags
+from _mcast_site.model.tree_settings import TreeScopeSettings
+from _mcast_site.model.vlan_ranges import format_ranges
 from .base.ports import format_port_list
 
 _DATA = dict[str, object]

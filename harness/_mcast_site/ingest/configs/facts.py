@@ -8,25 +8,15 @@ from dataclasses import replace
 from ipaddress import IPv4Interface
 from itertools import islice
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.diagnosis.topics.ports.restrictions import port_facts
-from multicast_harness._internal.facts import (
-    Fact,
-    Family,
-    Place,
-    Snooping,
-)
-from multicast_harness._internal.facts.gaps import (
-    Gap,
-    GapKind,
-    Selection,
-    SwitchSetting,
-)
-from multicast_harness._internal.facts.ports import PortTable
-from multicast_harness._internal.facts.switch_state import LastConfigured
-from multicast_harness._internal.secrets import redact_lines
-from multicast_harness._internal.site.devices import Device, State
-from multicast_harness._internal.site.switchports import switchports
+from _mcast.assumptions import AssumptionTopic
+from _mcast.secrets import redact_lines
+from _mcast_site.diagnosis.topics.ports.restrictions import port_facts
+from _mcast_site.facts import Fact, Family, Place, Snooping
+from _mcast_site.facts.gaps import Gap, GapKind, Selection, SwitchSetting
+from _mcast_site.facts.ports import PortTable
+from _mcast_site.facts.switch_state import LastConfigured
+from _mcast_site.model.devices import Device, State
+from _mcast_site.model.switchports import switchports
 from ..outputs.base.log_lines import is_log_line
 from ..outputs.base.parsed_output import OutputSection, ParsedOutput
 from ..outputs.base.symptoms import NOT_UNDERSTOOD, is_prose

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.switch_settings.features import (
+from _mcast_site.model.devices import Device
+from _mcast_site.model.switch_settings.features import (
     WHOLE_SWITCH,
     FeatureList,
     FeatureScopes,
     ListKind,
     NamedObject,
 )
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.vlan_ranges import vlans
 from .base.classify import defined_names, is_negated, rule_for
 from .base.line_coverage import Clause, LineCoverage
 from .base.line_rules import INDEPENDENT_OBJECTS, Effect

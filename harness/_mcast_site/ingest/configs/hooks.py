@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.site.scripts.startup_lines import StartupLine, parse_startup_file
+from _mcast_site.model.scripts.startup_lines import StartupLine, parse_startup_file
 from .read import Configuration
 
 

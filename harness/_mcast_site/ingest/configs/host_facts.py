@@ -7,8 +7,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnosis.corosync_settings import corosync_settings
-from multicast_harness._internal.facts import (
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.config.corosync_keys import ONLY_KNET
+from _mcast.net.addresses import try_parse
+from _mcast_site.diagnosis.corosync_settings import corosync_settings
+from _mcast_site.facts import (
     Fact,
     Family,
     HostAddress,
@@ -19,27 +22,13 @@ from multicast_harness._internal.facts import (
     TotemSettings,
     TunnelGroup,
 )
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.hosts import ConfiguredInterface
-from multicast_harness._internal.facts.snooping import FailedQuerierHook
-from multicast_harness._internal.facts.traffic import (
-    ClusterLayout,
-    ConfiguredLink,
-    ConfiguredNode,
-    RejectedSetting,
-)
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.corosync_keys import ONLY_KNET
-from multicast_harness._internal.site.devices import (
-    Bridge,
-    Device,
-    RoutedInterface,
-    State,
-    Value,
-)
-from multicast_harness._internal.site.host_settings.table import BOND_MODES
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.hosts import ConfiguredInterface
+from _mcast_site.facts.snooping import FailedQuerierHook
+from _mcast_site.facts.traffic import ClusterLayout, ConfiguredLink, ConfiguredNode, RejectedSetting
+from _mcast_site.model.devices import Bridge, Device, RoutedInterface, State, Value
+from _mcast_site.model.host_settings.table import BOND_MODES
+from _mcast_site.model.vlan_ranges import vlans
 from .base.line_coverage import LineStatus
 from .linux.bridge_settings import parse_unsigned
 from .linux.links import OVS, PEER_PORT

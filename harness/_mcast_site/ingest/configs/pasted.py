@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.site.devices import State
+from _mcast_site.facts import Place
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.model.devices import State
 from ..outputs.base.log_lines import is_log_line
 from ..outputs.base.output_format import Block
 from ..outputs.base.parsed_output import ParsedOutput

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.model.devices import Device
 from ..outputs.base.text import Line, numbered_lines, parse_prompt
 from .base.classify import classify
 from .base.line_coverage import LineCoverage, LineStatus

@@ -8,30 +8,30 @@ from dataclasses import replace
 from ipaddress import ip_address, ip_network
 from typing import NamedTuple
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from _mcast.net.addresses import try_parse
+from _mcast.net.protocols.firewall.conditions import (
     Condition,
     Field,
     NameCondition,
     RangeCondition,
     UnknownMatch,
 )
-from multicast_harness._internal.net.protocols.firewall.difference import compare_tables
-from multicast_harness._internal.net.protocols.firewall.names import addresses
-from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, chain_results
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError
-from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
-from multicast_harness._internal.net.protocols.firewall.rules import (
+from _mcast.net.protocols.firewall.difference import compare_tables
+from _mcast.net.protocols.firewall.names import addresses
+from _mcast.net.protocols.firewall.outcomes import FlowContext, chain_results
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.packet_sets import TooComplexError
+from _mcast.net.protocols.firewall.packet_state import PacketState
+from _mcast.net.protocols.firewall.rules import (
     Chain,
     FirewallRule,
     RuleAction,
     TooManyRulesError,
     UnsupportedRuleError,
 )
-from multicast_harness._internal.net.protocols.firewall.rules import Tables as FirewallTables
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.rules import Tables as FirewallTables
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.net.wire.membership import Address
 from .base.line_coverage import LineCoverage
 from .switches.routeros_firewall import parse_filter_menu, parse_nat_menu
 from .switches.routeros_lists import InterfaceLists

@@ -7,10 +7,10 @@ from collections import defaultdict
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.switch_settings.routing import Destination, SwitchRoute
+from _mcast.net.addresses import try_parse
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
+from _mcast_site.model.devices import Device
+from _mcast_site.model.switch_settings.routing import Destination, SwitchRoute
 from .base.classify import is_negated, peer_addresses
 from .base.line_coverage import Clause, LineCoverage
 

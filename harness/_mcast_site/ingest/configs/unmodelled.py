@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.site.devices import Device, Groups, Settings, State
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.model.devices import Device, Groups, Settings, State
 from .base.line_coverage import Clause, LineCoverage, LineStatus, topic_of_keyword
 from .base.line_rules import Impact
 

@@ -9,9 +9,9 @@ from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from itertools import chain
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.devices import Device
+from _mcast.errors import Problem, ScenarioError
+from _mcast.net.addresses import try_parse
+from _mcast_site.model.devices import Device
 from ..configs.read import Configuration
 from .hosts.uplinks import is_in_subnet
 from .model import DraftNode

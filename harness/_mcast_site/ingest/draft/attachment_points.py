@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, fields, replace
 
-from multicast_harness._internal.site.cabling import Cabling, Candidate
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, vlan_of_host
+from _mcast_site.model.cabling import Cabling, Candidate
+from _mcast_site.model.port_vlans import DEFAULT_VLAN, vlan_of_host
 from .hosts.uplinks import Uplink
 
 

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
-from multicast_harness._internal.site.cabling import Candidate
-from multicast_harness._internal.site.cards.uplinks import CLOSEST_BOND_MODES, kernel_mode
-from multicast_harness._internal.site.descriptions import contains_name
-from multicast_harness._internal.site.devices import Port, Settings
-from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS, bond_mode, resolve_bond
-from multicast_harness._internal.site.host_settings.tool_doubts import ignored_options
-from multicast_harness._internal.site.port_selection import PortLink, pair_cards, physical_links
+from _mcast.net.protocols.link_aggregation import HashPolicy
+from _mcast_site.model.cabling import Candidate
+from _mcast_site.model.cards.uplinks import CLOSEST_BOND_MODES, kernel_mode
+from _mcast_site.model.descriptions import contains_name
+from _mcast_site.model.devices import Port, Settings
+from _mcast_site.model.host_settings.defaults import USUAL_MIIMON_MS, bond_mode, resolve_bond
+from _mcast_site.model.host_settings.tool_doubts import ignored_options
+from _mcast_site.model.port_selection import PortLink, pair_cards, physical_links
 from .hosts.uplinks import Uplink
 from .model import ScenarioValue
 

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.site.cabling import Cabling, SwitchLinkEnd
-from multicast_harness._internal.site.names import find_port
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan
+from _mcast_site.model.cabling import Cabling, SwitchLinkEnd
+from _mcast_site.model.names import find_port
+from _mcast_site.model.port_index import PortIndex, member_vlans, untagged_vlan
 from .bonds import BOND_LACP
 from .model import DraftLink, DraftNode
 

@@ -9,9 +9,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.scenario.values import SHORTEST_PREFIX
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.addresses import try_parse
+from _mcast.scenario.values import SHORTEST_PREFIX
 from ..configs.read import Configuration
 from .hosts.uplinks import Uplink, ipv4_addresses, is_in_subnet, uplink_at
 from .nodes import node_name

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.model.neighbours import DiscoveredNeighbour
 from ..outputs.base.text import Line
 
 

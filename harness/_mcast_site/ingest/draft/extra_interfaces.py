@@ -10,10 +10,10 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.port_index import PortIndex, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..configs.linux.links import OVS
 from .attachment_points import AttachmentPoint
 from .bonds import HASHING_MODES

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.changes import FaultConditions, UnknownNetwork
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.model.changes import FaultConditions, UnknownNetwork
 from .measured_profiles import with_selected_default
 
 _SNOOPING: dict[str, object] = {"profile": "class-c", "snooping": True}

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from enum import Enum
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig, Program
 from ..configs.read import Configuration
 
 _OTHER_NETWORK_TOOLS = frozenset({"netplan", "systemd-networkd", "networkmanager", "nmcli", "ifcfg"})

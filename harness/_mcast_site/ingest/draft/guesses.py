@@ -9,12 +9,12 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from ipaddress import IPv4Network
 from itertools import islice
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.descriptions import BULK_TRAFFIC, INTERFACE, Certainty
-from multicast_harness._internal.site.names import match_device_name, mentions
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour, unclaimed_sources
-from multicast_harness._internal.site.port_index import PortIndex
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.model.descriptions import BULK_TRAFFIC, INTERFACE, Certainty
+from _mcast_site.model.names import match_device_name, mentions
+from _mcast_site.model.neighbours import DiscoveredNeighbour, unclaimed_sources
+from _mcast_site.model.port_index import PortIndex
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..configs.base.line_coverage import LineStatus
 from ..configs.linux.running_state import RUNNING_STATE
 from ..configs.read import Configuration

@@ -6,24 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.cards.placement import (
-    Card,
-    CardPorts,
-    End,
-    HostRequest,
-    SubnetPlaces,
-    place_cards,
-)
-from multicast_harness._internal.site.cards.uplinks import ConfiguredHost
-from multicast_harness._internal.site.descriptions import link_labels
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.port_selection import (
-    PortRequest,
-    Subnet,
-    SubnetTraffic,
-    physical_links,
-)
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.cards.placement import Card, CardPorts, End, HostRequest, SubnetPlaces, place_cards
+from _mcast_site.model.cards.uplinks import ConfiguredHost
+from _mcast_site.model.descriptions import link_labels
+from _mcast_site.model.devices import Device
+from _mcast_site.model.port_selection import PortRequest, Subnet, SubnetTraffic, physical_links
 from .attachment_points import AttachmentPoint, in_vlan
 from .hosts.uplinks import Uplink, ipv4_addresses
 from .model import NodeCable

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.site.cabling import Cabling, SwitchLinkEnd
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.port_vlans import carries
+from _mcast_site.model.cabling import Cabling, SwitchLinkEnd
+from _mcast_site.model.devices import Device
+from _mcast_site.model.port_vlans import carries
 from .model import DraftLink
 from .mtus import link_mtus
 

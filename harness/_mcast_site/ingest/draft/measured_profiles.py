@@ -14,14 +14,14 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value
-from multicast_harness._internal.site.changes import SelectedDefault
-from multicast_harness._internal.site.devices import Device
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ArgumentError
+from _mcast.net.protocols.snooping_config import FloodUntil
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import Profile
+from _mcast.scenario.profiles.alternatives import alternatives, format_value
+from _mcast_site.model.changes import SelectedDefault
+from _mcast_site.model.devices import Device
 from ..configs.read import Configuration
 from .model import Draft
 from .progress import named_switches

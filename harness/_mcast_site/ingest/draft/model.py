@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption
+from _mcast.assumptions import Assumption
 
 ScenarioValue = str | int | float | bool | Mapping[str, "ScenarioValue"] | tuple["ScenarioValue", ...]
 """A value that can appear in a scenario file."""

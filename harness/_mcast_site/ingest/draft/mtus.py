@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
+from _mcast_site.model.devices import STANDARD_MTU, Device, Port
 from .attachment_points import AttachmentPoint
 from .hosts.uplinks import Uplink
 from .model import DraftNode

@@ -14,19 +14,14 @@ from ipaddress import IPv4Network
 from itertools import chain
 from typing import Literal
 
-from multicast_harness._internal.assumptions import (
-    Assumption,
-    AssumptionCode,
-    AssumptionKind,
-    AssumptionTopic,
-)
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.neighbours import discover_links, unattributed_table_remarks
-from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind, AssumptionTopic
+from _mcast.config.cluster import ClusterConfig
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.neighbours import discover_links, unattributed_table_remarks
+from _mcast_site.model.port_index import PortIndex, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from ..configs.read import Configuration
 from . import mtus
 from .addresses import subnet_of, switch_addresses, with_addresses
@@ -48,15 +43,7 @@ from .hosts.vlan_bridges import HostBridge, host_bridge, is_transparent, sibling
 from .interface_ports import ANY_SUBNET, InterfacePorts, InterfaceRequest, find_ports
 from .links import outline_links, trunk_remarks
 from .model import Draft, DraftCabling, DraftLink, DraftNode, DraftSwitch, ScenarioValue
-from .nodes import (
-    address_of,
-    draft_nodes,
-    free_ports,
-    interfaces_of,
-    known_nodes,
-    named_nodes,
-    node_name,
-)
+from .nodes import address_of, draft_nodes, free_ports, interfaces_of, known_nodes, named_nodes, node_name
 from .other_networks import OtherNetworks
 from .packet_sizes import with_infiniband_limit, with_largest_packets
 from .progress import DraftProgress, named_switches

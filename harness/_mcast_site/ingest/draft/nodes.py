@@ -12,21 +12,17 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.descriptions import INTERFACE, SPARE, is_controller
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.names import to_scenario_name
-from multicast_harness._internal.site.neighbours import DiscoveredLinks
-from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
-from multicast_harness._internal.text import join_names
+from _mcast.config.cluster import ClusterConfig
+from _mcast.secrets import redact
+from _mcast.text import join_names
+from _mcast_site.model.descriptions import INTERFACE, SPARE, is_controller
+from _mcast_site.model.devices import Device
+from _mcast_site.model.names import to_scenario_name
+from _mcast_site.model.neighbours import DiscoveredLinks
+from _mcast_site.model.port_index import PortIndex, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN, access_ports
 from ..configs.read import Configuration
-from .attachment_points import (
-    missing_vlan_remark,
-    vlan_mismatch_warning,
-    with_tags,
-)
+from .attachment_points import missing_vlan_remark, vlan_mismatch_warning, with_tags
 from .bonds import HASHING_MODES, bond, is_bond_port
 from .hosts.uplinks import Uplink, is_in_subnet, possible_host_names
 from .interface_ports import InterfacePorts

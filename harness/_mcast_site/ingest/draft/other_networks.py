@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.site.names import mentions
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.text import join_names
+from _mcast_site.model.names import mentions
 from ..configs.read import Configuration
 from .extra_interfaces import PlacedNetwork
 from .firewall.node_rules import with_interface

@@ -6,18 +6,18 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.totem.packing import payload_capacity
-from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.infiniband import (
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.protocols.totem.packing import payload_capacity
+from _mcast.net.wire.totem import MULTICAST_HEADER
+from _mcast.text import join_names
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.infiniband import (
     MAX_MULTICAST_MTU,
     MULTICAST_LIMIT,
     USUAL_MULTICAST_MTU,
     looks_like_infiniband,
 )
-from multicast_harness._internal.text import join_names
 from ..configs.linux.running_state import RUNNING_STATE
 from ..configs.read import Configuration
 from .hosts.uplinks import Uplink

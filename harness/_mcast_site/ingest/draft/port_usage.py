@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.site.descriptions import SPARE
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.port_index import PortIndex
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, carries
+from _mcast_site.model.descriptions import SPARE
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.port_index import PortIndex
+from _mcast_site.model.port_vlans import DEFAULT_VLAN, carries
 
 KNOWN_MODES = frozenset({"default", "access", "trunk", "member", "routed", "monitor"})
 """The port modes whose VLAN membership the importer can derive exactly."""

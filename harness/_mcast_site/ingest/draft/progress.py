@@ -11,12 +11,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.names import base_name, to_scenario_name
-from multicast_harness._internal.site.port_index import PortIndex
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.secrets import redact
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.devices import Device
+from _mcast_site.model.names import base_name, to_scenario_name
+from _mcast_site.model.port_index import PortIndex
 from ..configs.read import Configuration
 from ..outputs.base.text import Line
 from .attachment_points import AttachmentPoint

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.devices import State
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.devices import State
 from ..configs.read import Configuration
 from .hosts.path import HostPath
 from .hosts.uplinks import Uplink, bridge_uplink, possible_host_names

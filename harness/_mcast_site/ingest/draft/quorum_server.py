@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.names import to_scenario_name
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.names import to_scenario_name
 from ..configs.read import Configuration
 from .addresses import with_addresses
 from .cluster_networks import QuorumServer, parse_ipv4

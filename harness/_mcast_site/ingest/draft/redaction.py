@@ -6,8 +6,8 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.secrets import HIDDEN, redact, redact_lines, redact_rules
+from _mcast.assumptions import Assumption
+from _mcast.secrets import HIDDEN, redact, redact_lines, redact_rules
 from ..configs.base.line_coverage import LineCoverage
 from ..configs.read import Configuration
 from ..outputs.base.terminal_cleanup import TYPOGRAPHY_MARK

@@ -11,9 +11,9 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind, ranked_groups
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.site.names import base_name, to_scenario_name
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind, ranked_groups
+from _mcast.errors import Problem, ScenarioError
+from _mcast_site.model.names import base_name, to_scenario_name
 from ..configs.base.line_coverage import LineStatus
 from ..configs.read import Configuration
 from .addresses import configured_addresses

@@ -7,11 +7,11 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.cluster_config.cmap import ip_version_of
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
-from multicast_harness._internal.text import join_names
+from _mcast.errors import ScenarioError
+from _mcast.scenario.cluster_config.cmap import ip_version_of
+from _mcast.scenario.cluster_config.read import read
+from _mcast.scenario.cluster_config.redaction import without_secrets
+from _mcast.text import join_names
 from .bonds import HASHING_MODES
 from .model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
 

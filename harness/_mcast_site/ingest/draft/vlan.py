@@ -8,11 +8,11 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.site.cabling import Cabling, most_certain
-from multicast_harness._internal.site.devices import Device, RoutedInterface
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.model.cabling import Cabling, most_certain
+from _mcast_site.model.devices import Device, RoutedInterface
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN, access_ports
+from _mcast_site.model.vlan_ranges import format_ranges
 from ..configs.read import Configuration
 from .attachment_points import AttachmentPoint, in_vlan
 from .hosts.uplinks import is_in_subnet, uplink

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast.net.addresses import try_parse
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.port_index import PortIndex, member_vlans, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import format_ranges
 from .hosts.vlan_bridges import HostBridge
 from .model import DraftLink, ScenarioValue
 from .switches.entries import SwitchTranscriber

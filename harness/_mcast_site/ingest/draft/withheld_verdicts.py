@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..configs.read import Configuration
 from .model import Draft
 

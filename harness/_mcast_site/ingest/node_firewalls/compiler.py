@@ -6,16 +6,16 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.firewall.packet import OwnAddress
-from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables, parse_rules
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.protocols.firewall.packet import OwnAddress
+from _mcast.net.protocols.firewall.packet_state import IpSet
+from _mcast.net.protocols.firewall.pasted import iptables_tables, parse_rules
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast_site.model.devices import Device
+from _mcast_site.model.firewall import Table
+from _mcast_site.model.names import match_device_name
 from ..configs.linux.compiled_rules import TOOLS, CompiledFirewall, CompiledRule
 from ..configs.linux.firewalld import compile_firewalld
 from ..configs.linux.firewalld_files import ConfigFile

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.site.host_files import HostFile
+from _mcast.assumptions import Assumption
+from _mcast_site.model.firewall import Table
+from _mcast_site.model.host_files import HostFile
 from ..configs.linux.firewalld_files import ConfigFile
 
 PROXMOX, FIREWALLD, NFT, IPTABLES = "pve-firewall", "firewalld", "nft", "iptables"

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import product
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.net.protocols.firewall.outcomes import (
+from _mcast.assumptions import Assumption
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.net.protocols.firewall.outcomes import (
     Extent,
     RuleEffect,
     flow_drops,
@@ -19,13 +20,12 @@ from multicast_harness._internal.net.protocols.firewall.outcomes import (
     source_translation,
     translations,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet
-from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, TooManyRulesError
-from multicast_harness._internal.net.protocols.firewall.ruleset import ChainResult, Ruleset
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.linux_commands import LinuxCommand
-from multicast_harness._internal.site.openings import ChainAddress
+from _mcast.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
+from _mcast.net.protocols.firewall.packet_state import FlowContext, IpSet
+from _mcast.net.protocols.firewall.rules import IP_HOOKS, TooManyRulesError
+from _mcast.net.protocols.firewall.ruleset import ChainResult, Ruleset
+from _mcast.net.wire.membership import Address
+from _mcast_site.model.openings import ChainAddress
 from .loading import LabRules
 
 

@@ -9,12 +9,12 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.addresses import parse_network
-from multicast_harness._internal.secrets import has_hidden_payload, redact_rules
-from multicast_harness._internal.site.firewall import ListedRule, Table
-from multicast_harness._internal.site.lab_rules import rewrite_for_lab
-from multicast_harness._internal.site.linux_commands import LinuxCommand, find_rejection
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.linux_commands import LinuxCommand, find_rejection
+from _mcast.net.addresses import parse_network
+from _mcast.secrets import has_hidden_payload, redact_rules
+from _mcast_site.model.firewall import ListedRule, Table
+from _mcast_site.model.lab_rules import rewrite_for_lab
 from ..configs.linux.compiled_rules import CHAINS, FILTER_TABLE, TOOLS, CompiledFirewall
 from .files import NFT
 

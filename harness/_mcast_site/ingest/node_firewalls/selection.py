@@ -7,12 +7,12 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.facts.firewall import AddressSet
-from multicast_harness._internal.site.firewall import IP_TOOLS, Table
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.names import source_device
-from multicast_harness._internal.site.openings import Manager
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.facts.firewall import AddressSet
+from _mcast_site.model.firewall import IP_TOOLS, Table
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.names import source_device
+from _mcast_site.model.openings import Manager
 from ..bundles import Member, MemberKind
 from ..bundles.service_files import PROXMOX_FILE, all_files, firewalld_item, typed_name
 from ..configs.linux.firewalld_files import ConfigFile

@@ -12,10 +12,10 @@ from typing import IO
 
 import webencodings
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.identities import AdapterNamed
-from multicast_harness._internal.secrets import redact_journal, redact_lines
+from _mcast.secrets import redact_journal, redact_lines
+from _mcast_site.facts import Place
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.identities import AdapterNamed
 from .base.journal_json import TIMESTAMP_FIELD
 from .base.output_format import Block, OutputFormat
 from .base.parsed_output import OutputSection, ParsedOutput

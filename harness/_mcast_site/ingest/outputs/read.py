@@ -15,17 +15,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from multicast_harness._internal.facts import (
-    HostAddress,
-    HostFilter,
-    PeerSilent,
-    Place,
-    ProbeFigures,
-)
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
+from _mcast_site.facts import HostAddress, HostFilter, PeerSilent, Place, ProbeFigures
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.names import join_names
 from . import embedded_configs
 from .base.commands import is_unknown_command, normalise_command
 from .base.output_format import Block, OutputFormat, ParseContext, build_prefilter

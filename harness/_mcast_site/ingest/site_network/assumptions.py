@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.text import abbreviate
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.text import abbreviate
 from ..draft.progress import DraftSwitches
 from ..draft.switches.assumptions import setting_assumptions
 from .builder import SiteLayout, SiteNetwork

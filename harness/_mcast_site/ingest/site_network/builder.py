@@ -11,10 +11,10 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.model.devices import Device
+from _mcast_site.model.port_index import PortIndex, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..configs.switches.routeros_vlans import with_only_bridge
 from ..draft.model import DraftLink, forms_loop
 from ..draft.switches.connected import ConnectedSwitches

@@ -9,8 +9,10 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_network
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cards.uplinks import (
+from _mcast.config.etc_hosts import HOSTS_FILE, effective_entries
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.net.wire.membership import Address
+from _mcast_site.model.cards.uplinks import (
     BUNDLING,
     Bundling,
     ConfiguredHost,
@@ -18,17 +20,12 @@ from multicast_harness._internal.site.cards.uplinks import (
     OwnAddress,
     PhysicalUplink,
 )
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, effective_entries
-from multicast_harness._internal.site.host_files import HostFile, StartupCommand, startup_commands
-from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS
-from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
-from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
-from multicast_harness._internal.site.linux_commands import LinuxCommand
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-)
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.host_files import HostFile, StartupCommand, startup_commands
+from _mcast_site.model.host_settings.defaults import USUAL_MIIMON_MS
+from _mcast_site.model.host_settings.interfaces import ActiveInterface, resolve_interface
+from _mcast_site.model.hosts import HostInterface, HostNetwork, HostRoute
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject
 from ..configs.read import Configuration
 
 __all__ = ["BUNDLING", "Bundling", "Exit", "OwnAddress", "PhysicalUplink"]

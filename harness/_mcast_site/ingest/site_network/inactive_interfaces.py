@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import Device, State
-from multicast_harness._internal.site.host_settings.defaults import resolve_settings
+from _mcast_site.model.devices import Device, State
+from _mcast_site.model.host_settings.defaults import resolve_settings
 from ..configs.read import Configuration
 
 _STAYS_DOWN = re.compile(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 
-from multicast_harness._internal.site.port_index import member_vlans
+from _mcast_site.model.port_index import member_vlans
 from ..draft.switches.settings import vlan_settings
 from ..draft.vlan_selection import configured_vlans
 from .switches import SiteSwitch

@@ -7,9 +7,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TypeVar
 
-from multicast_harness._internal.ingest.configs.routeros_forwarding import RouterOsForwarding
-from multicast_harness._internal.site.devices import Device, Feature, Port, vlan_subject
-from multicast_harness._internal.site.port_index import PortIndex
+from _mcast_site.ingest.configs.routeros_forwarding import RouterOsForwarding
+from _mcast_site.model.devices import Device, Feature, Port, vlan_subject
+from _mcast_site.model.port_index import PortIndex
 from ..configs.read import Configuration
 
 _K = TypeVar("_K")

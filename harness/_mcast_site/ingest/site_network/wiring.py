@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv6Interface
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cabling import Cabling, Candidate
-from multicast_harness._internal.site.cards.placement import (
+from _mcast.net.wire.membership import Address
+from _mcast_site.model.cabling import Cabling, Candidate
+from _mcast_site.model.cards.placement import (
     Card,
     CardPorts,
     HostRequest,
@@ -20,14 +20,14 @@ from multicast_harness._internal.site.cards.placement import (
     SubnetPlaces,
     place_cards,
 )
-from multicast_harness._internal.site.cards.uplinks import HOST_LACP, tagged_addresses
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour, discover_links
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_selection import PortRequest, Subnet, SubnetTraffic
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast_site.model.cards.uplinks import HOST_LACP, tagged_addresses
+from _mcast_site.model.devices import Port
+from _mcast_site.model.names import match_device_name
+from _mcast_site.model.neighbours import DiscoveredNeighbour, discover_links
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
+from _mcast_site.model.port_selection import PortRequest, Subnet, SubnetTraffic
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from ..draft.cables import SwitchCables, mlag_peers
 from ..draft.cluster_networks import parse_ipv4
 from ..draft.interface_ports import routed_places

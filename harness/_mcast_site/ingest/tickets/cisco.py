@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
 
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.vlan_ranges import vlans
 from ..configs.base.classify import rule_for
 from ..configs.base.line_coverage import Clause, LineCoverage
 from ..configs.base.line_rules import Impact

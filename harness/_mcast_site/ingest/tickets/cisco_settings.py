@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from contextlib import suppress
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from ..configs.switches.interfaces import parse_allowed_vlans
 from . import cisco_syntax as syntax
 from .cisco_access_lists import (

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.site.names import mentions
+from _mcast_site.model.names import mentions
 from ..bundles import InputFileError
 from ..outputs.base.terminal_cleanup import quote_depths
 from ..outputs.base.text import Line, Prompt, numbered_lines

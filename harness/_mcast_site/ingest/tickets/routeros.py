@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.vlan_ranges import vlans
 from ..configs.base.line_coverage import LineCoverage
 from ..configs.switches.routeros_tables import WORD, joined_lines, unquote
 from ..outputs.base.text import Line

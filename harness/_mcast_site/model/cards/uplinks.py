@@ -10,7 +10,7 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from typing import NamedTuple
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..attachments import OVS, Attachment, FrameTracer, Tags
 from ..cabling import Candidate
 from ..devices import Device, Port

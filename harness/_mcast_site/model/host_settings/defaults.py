@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from _mcast.config.tree_timers import FORWARD_DELAY_S, MAX_AGE_S
 from ..attachments import OVS
 from ..devices import Bridge, Device, Port, Settings, Value
 from ..hosts import BRIDGE_PORT, OPTIONS
-from ..tree_timers import FORWARD_DELAY_S, MAX_AGE_S
 from . import options
 from .table import ARP_MODES, BOND_MODES, BOND_OPTIONS
 from .tools import Tool

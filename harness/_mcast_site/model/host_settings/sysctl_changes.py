@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
-from ..linux_commands import is_namespace_sysctl, sysctl_key
+from _mcast.config.linux_commands import is_namespace_sysctl, sysctl_key
 
 _DERIVED = frozenset({"nf_conntrack_count", "mtu"})
 """The kernel changes these values itself."""

@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from fnmatch import fnmatchcase
 
-from ..linux_commands import is_namespace_sysctl, sysctl_key
+from _mcast.config.linux_commands import is_namespace_sysctl, sysctl_key
 from ..scripts.startup_lines import read_sysctls
 from .sysctl_changes import is_limit, is_tuning
 

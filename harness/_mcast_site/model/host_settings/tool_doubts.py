@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from _mcast.assumptions import AssumptionCode
 from ..attachments import OVS
 from ..devices import Device, Port, Settings, Value
 from .defaults import bond_mode, effective_bond_options, resolve_bond, resolve_bridge

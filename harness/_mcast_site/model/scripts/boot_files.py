@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 from enum import IntEnum, auto
 
-from ..linux_commands import is_namespace_sysctl, sysctl_key
+from _mcast.config.linux_commands import is_namespace_sysctl, sysctl_key
 from .kernel_commands import KernelCommand, Subject, parse_shell_line
 from .shell_lines import QUIET, without_comment
 

@@ -6,8 +6,8 @@ import posixpath
 import re
 from collections.abc import Collection, Iterator, Sequence
 
+from _mcast.config.boot_software import without_comments
 from .boot_files import SCRIPT_PATH, is_executed, list_commands
-from .boot_software import without_comments
 from .kernel_commands import KernelCommand
 from .shell_lines import ANY_SHELL, INTERPRETERS
 from .startup_lines import parse_startup_file

@@ -11,7 +11,7 @@ from fnmatch import fnmatchcase
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from itertools import pairwise
 
-from ..linux_commands import sysctl_path
+from _mcast.config.linux_commands import sysctl_path
 from ..openings import ChainAddress
 from .card_tuning import tunes_card
 from .shell_lines import QUIET, SHELLS, TEE, split_commands

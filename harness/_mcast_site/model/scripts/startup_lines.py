@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import NamedTuple
 
-from multicast_harness._internal.secrets import HIDDEN
+from _mcast.secrets import HIDDEN
 from .kernel_commands import KernelCommand, Subject, parse_shell_line, sysctl_assignment
 from .shell_lines import CONDITIONAL, QUIET, split_commands, without_comment
 

@@ -11,9 +11,9 @@ from itertools import pairwise
 from statistics import mode
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.net.addresses import contains_network
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.addresses import contains_network
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import LinkAddress, ListedLink
 from .link_suspects import missing_interface

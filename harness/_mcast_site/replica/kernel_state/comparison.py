@@ -9,8 +9,8 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from itertools import product
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.site.linux_commands import LinuxCommand
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.engine.netns.workloads.paths import Path
 from .link_listing import LinkAddress, ListedLink
 from .links import Links, lower_links, stack
 from .listings import Row, StateEntry, StateOption

@@ -11,23 +11,20 @@ from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.corosync_settings import (
-    corosync_settings,
-    unloaded_settings,
-)
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.cluster_inputs.auth_keys import key_fingerprints
-from multicast_harness._internal.scenario.cluster_config import cmap, sections
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
-from multicast_harness._internal.scenario.cluster_config.editing import corosync_text
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION, OLD_TOKEN_MS
-from multicast_harness._internal.secrets import FILE_FORMATS, HIDDEN, redact_settings
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
-from multicast_harness._internal.site.etc_hosts import parse_hosts
-from multicast_harness._internal.site.firewall import block_range
-from multicast_harness._internal.site.rule_files import count_open_braces
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast.config.corosync_keys import HEADER, Trait, has_trait, split_key
+from _mcast.config.etc_hosts import parse_hosts
+from _mcast.config.rule_files import count_open_braces
+from _mcast.scenario.cluster_config import cmap, sections
+from _mcast.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
+from _mcast.scenario.cluster_config.editing import corosync_text
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION, OLD_TOKEN_MS
+from _mcast.secrets import FILE_FORMATS, HIDDEN, redact_settings
+from _mcast_site.diagnosis.corosync_settings import corosync_settings, unloaded_settings
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.cluster_inputs.auth_keys import key_fingerprints
+from _mcast_site.model.firewall import block_range
 from .model import HostState
 
 HOSTS = "/etc/hosts"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles import Member
+from _mcast_site.ingest.bundles import Member
 from .daemon_files import read_daemon_files, share_unknown_keys
 from .file_suspects import file_suspects
 from .model import HostState, Suspect

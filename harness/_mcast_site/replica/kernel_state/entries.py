@@ -8,15 +8,11 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.collect.kernel_state import FILTER_HOOKS
-from multicast_harness._internal.ingest.outputs.base.records import Record, child, text_of
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
-    FORWARDING,
-    FORWARDING_SYNTAX,
-    GROUPS,
-)
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast_site.collect.kernel_state import FILTER_HOOKS
+from _mcast_site.ingest.outputs.base.records import Record, child, text_of
+from _mcast_site.ingest.outputs.hosts.iproute2.bridges import FORWARDING, FORWARDING_SYNTAX, GROUPS
+from _mcast_site.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS
 from .link_listing import ListedLink
 from .links import Links
 from .listings import Recording, Row, StateEntry, option_words

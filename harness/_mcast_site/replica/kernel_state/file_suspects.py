@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from typing import TypeVar
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.site.firewall import block_range
-from multicast_harness._internal.site.rule_files import count_open_braces
+from _mcast.config.rule_files import count_open_braces
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.model.firewall import block_range
 from .daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED, find_source, link_names, resolve_name
 from .model import DeviceChange, HostState, LineEdit, StateClass, Suspect
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.collect.boot_scripts import GUEST_INTERFACE
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING
+from _mcast_site.collect.boot_scripts import GUEST_INTERFACE
+from _mcast_site.ingest.outputs.hosts.iproute2.bridges import FORWARDING
 from .link_listing import ListedLink
 from .listings import Recording
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
 from typing import TypeVar
 
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot
-from multicast_harness._internal.site.linux_commands import find_rejection
+from _mcast.config.linux_commands import find_rejection
+from _mcast_site.ingest.bundles.model import Inputs, Member, Snapshot
 from ..lasting.completion import with_lasting_changes
 from ..lasting.nodes import RecordedNode
 from .comparison import HostNetworkState, PeerComparison

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import VLAN_TITLE, VLANS, VlanRecord
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS, LinkRecord
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast_site.ingest.bundles.limits import InputFileError
+from _mcast_site.ingest.outputs.hosts.iproute2.bridges import VLAN_TITLE, VLANS, VlanRecord
+from _mcast_site.ingest.outputs.hosts.iproute2.links import LINKS, LinkRecord
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from .listings import Recording, Row
 
 

@@ -6,7 +6,7 @@ import hashlib
 from collections.abc import Iterator
 from itertools import product
 
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from _mcast.config.linux_commands import LinuxCommand, command
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import ListedLink
 from .links import (

@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.collect.boot_scripts import GUEST_INTERFACE
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast_site.collect.boot_scripts import GUEST_INTERFACE
+from _mcast_site.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
 from .link_listing import LinkAddress, ListedLink
 from .listings import Recording, StateOption, defaults, option_words
 from .model import RestoreStep, StateClass

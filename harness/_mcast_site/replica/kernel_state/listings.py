@@ -8,14 +8,14 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.bundles.model import Member
-from multicast_harness._internal.ingest.outputs.base.records import Record
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import ListingParsers, ListingRecord
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.terminal import replace_unprintable
+from _mcast_site.ingest.bundles.limits import InputFileError
+from _mcast_site.ingest.bundles.model import Member
+from _mcast_site.ingest.outputs.base.records import Record
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.hosts.iproute2.syntax import ListingParsers, ListingRecord
 from .model import RestoreStep, StateClass
 
 _T = TypeVar("_T")

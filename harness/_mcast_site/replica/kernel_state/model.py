@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, StrEnum, auto
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network, IPv6Address, IPv6Interface, IPv6Network
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.search.fix.model import CandidateChange
-from multicast_harness._internal.site.firewall import RuleLine
-from multicast_harness._internal.site.linux_commands import LinuxCommand
-from multicast_harness._internal.site.openings import ChainAddress, Opening
+from _mcast.assumptions import Assumption
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.model.firewall import RuleLine
+from _mcast_site.model.openings import ChainAddress, Opening
+from _mcast_site.search.fix.model import CandidateChange
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -12,7 +12,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.outputs.hosts.iproute2.routes import (
     REJECTING,
     ROUTE_STATES,
     ROUTE_SYNTAX,
@@ -21,8 +23,6 @@ from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
     RULES,
     RouteRecord,
 )
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from .link_listing import LinkAddress, ListedLink
 from .links import Links
 from .listings import Recording, Row, StateEntry, option_words

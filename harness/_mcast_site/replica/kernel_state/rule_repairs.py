@@ -7,13 +7,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
-from multicast_harness._internal.net.protocols.firewall.rules import UnmodelledEffect
-from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.site.openings import (
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
+from _mcast.net.protocols.firewall.rules import UnmodelledEffect
+from _mcast_site.model.firewall import RuleLine, reaching_hooks
+from _mcast_site.model.openings import (
     ADDRESS_RESOLUTION,
     MEMBERSHIP,
     NOTRACK_TABLE,

@@ -6,24 +6,20 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.linux_commands import LinuxCommand, command, find_rejection
+from _mcast.config.rule_files import count_open_braces
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast.secrets import HIDDEN, redact_rules
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.firewall.iptables_listing import (
     HIDDEN_INTERFACE,
     convert_listing,
     without_padding,
 )
-from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
-from multicast_harness._internal.secrets import HIDDEN, redact_rules
-from multicast_harness._internal.site.firewall import block_range, disable_rule, parse_rule_lines
-from multicast_harness._internal.site.lab_rules import rewrite_for_lab
-from multicast_harness._internal.site.linux_commands import (
-    LinuxCommand,
-    command,
-    find_rejection,
-)
-from multicast_harness._internal.site.rule_files import count_open_braces
+from _mcast_site.model.firewall import block_range, disable_rule, parse_rule_lines
+from _mcast_site.model.lab_rules import rewrite_for_lab
 from .model import HostState, RestoreStep
 
 _Chain = tuple[str, str, str]

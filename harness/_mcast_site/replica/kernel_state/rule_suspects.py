@@ -8,15 +8,11 @@ from dataclasses import replace
 from functools import partial
 from operator import itemgetter
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import without_padding
-from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
-from multicast_harness._internal.site.firewall import (
-    RuleLine,
-    disable_rule,
-    parse_rule_lines,
-)
-from multicast_harness._internal.site.lab_rules import OWNER_MARK
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.outputs.firewall.iptables_listing import without_padding
+from _mcast_site.model.firewall import RuleLine, disable_rule, parse_rule_lines
+from _mcast_site.model.lab_rules import OWNER_MARK
 from .model import DeviceChange, HostState, LineEdit, RestoreStep, StateClass, Suspect
 from .rule_repairs import BlockingRule, repair_rule
 from .rule_sets import rule_tool, without_free_text

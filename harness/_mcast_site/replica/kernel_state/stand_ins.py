@@ -10,18 +10,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from ipaddress import (
-    IPv4Address,
-    IPv4Interface,
-    IPv6Address,
-    IPv6Interface,
-    ip_interface,
-    ip_network,
-)
+from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_interface, ip_network
 from itertools import chain
 
-from multicast_harness._internal.changes.needs.outside_hosts import subnet_containing
-from multicast_harness._internal.site.linux_commands import command
+from _mcast.config.linux_commands import command
+from _mcast_site.changes.needs.outside_hosts import subnet_containing
 from .comparison import HostNetworkState
 from .daemon_files import AUTHKEY, COROSYNC, HOSTS
 from .link_listing import LinkAddress, ListedLink

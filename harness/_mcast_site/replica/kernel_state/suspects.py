@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
+from _mcast.engine.netns.workloads.paths import Path
 from .address_suspects import (
     add_rule_alternatives,
     extra_addresses,

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.site.linux_commands import command
+from _mcast.config.linux_commands import command
 from .links import Links
 from .listings import Recording, Row, StateOption, defaults
 from .model import RestoreStep, StateClass

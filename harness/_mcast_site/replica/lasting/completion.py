@@ -6,16 +6,12 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.description import (
-    changed_lines,
-    describe_patches,
-    saved_patches,
-)
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import HostCommands, SiteChange
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.changes.planned.description import changed_lines, describe_patches, saved_patches
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import HostCommands, SiteChange
 from ..kernel_state.comparison import HostNetworkState
 from ..kernel_state.model import DeviceChange, HostState, LastingChange, SettingOwner, StateClass, Suspect
 from .firewalls import lasting_repairs

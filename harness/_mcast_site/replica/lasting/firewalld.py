@@ -5,20 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, simple_conditions
-from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
-from multicast_harness._internal.site.firewall import RuleLine
-from multicast_harness._internal.site.lab_rules import OWNER_MARK
-from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.site.openings import (
-    SAFE_NAME,
-    ChainAddress,
-    Opening,
-    firewalld_commands,
-    zone_move,
-)
+from _mcast.config.linux_commands import command
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.protocols.firewall.conditions import Field, simple_conditions
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast_site.facts.names import join_names
+from _mcast_site.model.firewall import RuleLine
+from _mcast_site.model.lab_rules import OWNER_MARK
+from _mcast_site.model.openings import SAFE_NAME, ChainAddress, Opening, firewalld_commands, zone_move
 from ..kernel_state.model import DeviceChange, Exemption, LastingChange, LineEdit, SettingOwner, Suspect
 from .nodes import RecordedNode
 

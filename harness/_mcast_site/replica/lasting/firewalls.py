@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
-from multicast_harness._internal.site.openings import Manager, Opening, ufw_commands
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.model.firewall import RuleLine, reaching_hooks
+from _mcast_site.model.openings import Manager, Opening, ufw_commands
 from ..kernel_state.model import (
     DeviceChange,
     Exemption,

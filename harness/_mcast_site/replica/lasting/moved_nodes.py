@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface
 
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.facts.names import join_names
 from ..kernel_state.daemon_files import COROSYNC, HOSTS, resolve_name
 from ..kernel_state.file_suspects import PROXMOX_COPY
 from ..kernel_state.model import LineEdit, StateClass, Suspect

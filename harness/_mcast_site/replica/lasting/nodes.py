@@ -7,15 +7,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
-from multicast_harness._internal.ingest.bundles import InputFileError, Member
-from multicast_harness._internal.ingest.bundles.file_sets import join_network_files
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.host_inputs import network_files
-from multicast_harness._internal.ingest.outputs.read import read as read_output
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.wire.membership import Address
+from _mcast_site.facts.firewall import FirewallRules, FirewallZone
+from _mcast_site.ingest.bundles import InputFileError, Member
+from _mcast_site.ingest.bundles.file_sets import join_network_files
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.host_inputs import network_files
+from _mcast_site.ingest.outputs.read import read as read_output
+from _mcast_site.ingest.site_network.hosts import Host
 from ..kernel_state.comparison import HostNetworkState
 from ..kernel_state.model import HostState
 

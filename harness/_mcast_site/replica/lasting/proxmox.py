@@ -6,20 +6,20 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import CompiledRule
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
+from _mcast.engine.netns.workloads.paths import Path
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.wire.membership import Address
+from _mcast_site.facts.names import join_names
+from _mcast_site.ingest.configs.linux.compiled_rules import CompiledRule
+from _mcast_site.ingest.configs.linux.proxmox.files import (
     FirewallFile,
     FirewallScope,
     SourceLine,
     parse_firewall_file,
 )
-from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import compile_firewall
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
-from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
+from _mcast_site.ingest.configs.linux.proxmox.firewall import compile_firewall
+from _mcast_site.model.firewall import RuleLine, parse_rule_lines
+from _mcast_site.model.openings import Opening, proxmox_file_rule
 from ..kernel_state.model import Exemption, LastingChange, SettingOwner
 from .nodes import RecordedNode
 

@@ -12,17 +12,13 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.site.patches import find_hunks
-from multicast_harness._internal.site.scripts.boot_files import SCRIPT_PATH
-from multicast_harness._internal.site.scripts.boot_limits import has_condition
-from multicast_harness._internal.site.scripts.boot_software import without_comments
-from multicast_harness._internal.site.scripts.file_commands import (
-    UdevRule,
-    parse_embedded_commands,
-    parse_program,
-)
-from multicast_harness._internal.site.scripts.indirect_files import interpreted_files, sourced_files
-from multicast_harness._internal.site.scripts.shell_syntax import ShellCommand, ShellScript
+from _mcast.config.boot_limits import has_condition
+from _mcast.config.boot_software import without_comments
+from _mcast_site.model.patches import find_hunks
+from _mcast_site.model.scripts.boot_files import SCRIPT_PATH
+from _mcast_site.model.scripts.file_commands import UdevRule, parse_embedded_commands, parse_program
+from _mcast_site.model.scripts.indirect_files import interpreted_files, sourced_files
+from _mcast_site.model.scripts.shell_syntax import ShellCommand, ShellScript
 from . import scripts
 from .disks import DiskFile, HostDisks, is_applied_at_once
 

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from multicast_harness._internal.site.scripts.boot_files import Reach
+from _mcast_site.model.scripts.boot_files import Reach
 
 # --- the needs ----------------------------------------------------------------------------------------------
 

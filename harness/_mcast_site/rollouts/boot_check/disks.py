@@ -10,26 +10,21 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.catalogue import file_kind
-from multicast_harness._internal.ingest.bundles.etc_files import is_needed_at_boot
-from multicast_harness._internal.ingest.bundles.service_files import all_files, etc_path
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.output import FolderFile
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    AUTHKEY,
-    COROSYNC,
-    lab_corosync_file,
-    stand_in_key,
-)
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.secrets import remove_private_keys
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.scripts.boot_software import KEYFILES, Software, needed_software
-from multicast_harness._internal.site.scripts.startup_lines import is_sysctl_file, parse_startup_file
+from _mcast.config.boot_software import KEYFILES, Software, needed_software
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast.output import FolderFile
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast.secrets import remove_private_keys
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.catalogue import file_kind
+from _mcast_site.ingest.bundles.etc_files import is_needed_at_boot
+from _mcast_site.ingest.bundles.service_files import all_files, etc_path
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.model.names import match_device_name
+from _mcast_site.model.scripts.startup_lines import is_sysctl_file, parse_startup_file
+from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key
 from ..rehearsal.token_limits import idle_rotation_section
 
 SHARED_COROSYNC = "/etc/pve/corosync.conf"

@@ -7,22 +7,22 @@ from dataclasses import asdict, replace
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.acceptance import AcceptArgument, is_accepted
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, Unverified
-from multicast_harness._internal.changes.change_check.needs_check import NeedChange
-from multicast_harness._internal.changes.change_check.rejections import Rejection
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.catalogue import QUORUM, corosync_needs
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.start_state.start_comparison import observed_pattern
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.site.scripts.boot_files import Reach
-from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.boot_software import is_in_known_folder
+from _mcast_site.changes.change_check.acceptance import AcceptArgument, is_accepted
+from _mcast_site.changes.change_check.blame import Culprit
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.line_diff import BootDoubt, Unverified
+from _mcast_site.changes.change_check.needs_check import NeedChange
+from _mcast_site.changes.change_check.rejections import Rejection
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.catalogue import QUORUM, corosync_needs
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.start_state.start_comparison import observed_pattern
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.scripts.boot_files import Reach
+from _mcast_site.replica.plans import SOURCE
 from ..rehearsal.network import uses_multicast
 from . import control
 from .control import FileFacts, GapCase, GapFacts, Measured, NeedCase, RunFacts

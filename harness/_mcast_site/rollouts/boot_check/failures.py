@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.boots import BootErrorKind
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.rejections import Rejection
+from _mcast.analysis.observations.boots import BootErrorKind
+from _mcast_site.changes.change_check.blame import Culprit
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.rejections import Rejection
 from .disks import HostDisks
 from .gaps import is_limit_of_lab
 from .measurement import BootMeasurement

@@ -5,23 +5,18 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.assumptions import Selector
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
-from multicast_harness._internal.changes.change_check.line_diff import (
-    BootDoubt,
-    Downtime,
-    UnparsedFile,
-    Unverified,
-)
-from multicast_harness._internal.changes.change_check.needs_check import NeedChange
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.ingest.bundles.catalogue import file_kind
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.secrets.files import is_hook
+from _mcast.analysis.verdicts.assumptions import Selector
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.secrets.files import is_hook
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.comparison import NetworkComparison
+from _mcast_site.changes.change_check.hosts.boot_result import BootResult, BootStage
+from _mcast_site.changes.change_check.line_diff import BootDoubt, Downtime, UnparsedFile, Unverified
+from _mcast_site.changes.change_check.needs_check import NeedChange
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.ingest.bundles.catalogue import file_kind
+from _mcast_site.ingest.load import Site
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.kernel_state import NetworkChange
 from ..rehearsal.coverage import without_applied
 from ..rehearsal.network import uses_multicast

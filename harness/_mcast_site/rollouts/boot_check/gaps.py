@@ -6,33 +6,28 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
-from multicast_harness._internal.analysis.observations.boots import BootError, BootErrorKind
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.hosts.unbootable_changes import unapplied_settings
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH
-from multicast_harness._internal.engine.runner.images import is_file
-from multicast_harness._internal.ingest.bundles.catalogue import is_secret
-from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
-from multicast_harness._internal.ingest.draft.fencing import StackSign
-from multicast_harness._internal.ingest.host_systems import deciding_sign
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.host_settings.sysctl_files import (
-    ASSUMED_TUNING,
-    has_sysctls,
-    only_tunes,
-    sets_limit,
-)
-from multicast_harness._internal.site.scripts import boot_software
-from multicast_harness._internal.site.scripts.boot_files import (
+from _mcast.analysis.observations.boots import BootError, BootErrorKind
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config import boot_software
+from _mcast.config.boot_limits import find_limits, has_condition
+from _mcast.config.cluster import Transport
+from _mcast.engine.images.prepared import DEFAULT_PATH
+from _mcast.engine.runner.images import is_file
+from _mcast.secrets import HIDDEN, has_hidden_payload
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.hosts.unbootable_changes import unapplied_settings
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.ingest.bundles.catalogue import is_secret
+from _mcast_site.ingest.configs.hooks import hooks_by_line
+from _mcast_site.ingest.draft.fencing import StackSign
+from _mcast_site.ingest.host_systems import deciding_sign
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.host_settings.sysctl_files import ASSUMED_TUNING, has_sysctls, only_tunes, sets_limit
+from _mcast_site.model.scripts.boot_files import (
     SCRIPT_PATH,
     Reach,
     hardware_settings,
@@ -41,9 +36,9 @@ from multicast_harness._internal.site.scripts.boot_files import (
     reach_of,
     reach_of_file,
 )
-from multicast_harness._internal.site.scripts.boot_limits import find_limits, has_condition
-from multicast_harness._internal.site.scripts.startup_lines import is_sysctl_file
-from multicast_harness._internal.site_options import MULTICAST_WORKS
+from _mcast_site.model.scripts.startup_lines import is_sysctl_file
+from _mcast_site.replica.plans import SOURCE
+from _mcast_site.site_options import MULTICAST_WORKS
 from ..procedures.ordering.assessments import assessment_of
 from .control import Scope
 from .disks import DiskFile, HostDisks

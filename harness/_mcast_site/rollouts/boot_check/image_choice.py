@@ -6,15 +6,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.engine.images.contents import find_packages
-from multicast_harness._internal.image_sources import ImageSource, SourceKind, parse_source
-from multicast_harness._internal.ingest.host_systems import DEBIAN_RELEASES, host_system
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.scripts.boot_files import Reach
-from multicast_harness._internal.site.scripts.startup_lines import SYSCTL_CONF
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.images.contents import find_packages
+from _mcast.image_sources import ImageSource, SourceKind, parse_source
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.ingest.host_systems import DEBIAN_RELEASES, host_system
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.host_settings.tools import Tool
+from _mcast_site.model.scripts.boot_files import Reach
+from _mcast_site.model.scripts.startup_lines import SYSCTL_CONF
 from .control import Scope
 from .disks import HostDisks
 from .gaps import Gap

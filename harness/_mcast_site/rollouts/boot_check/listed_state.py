@@ -9,34 +9,34 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import product
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.hosts.addressing import parse_interface_address
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, EndangeredNeed, Unverified
-from multicast_harness._internal.changes.change_check.needs_check import (
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.hosts.addressing import parse_interface_address
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.line_diff import BootDoubt, EndangeredNeed, Unverified
+from _mcast_site.changes.change_check.needs_check import (
     CheckScope,
     NeedChange,
     NeedOptions,
     cluster_file_name,
 )
-from multicast_harness._internal.changes.needs.catalogue import MEMBERSHIPS, QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.ingest.bundles import Inputs, Member, MemberKind, Snapshot
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.draft.evidence import Evidence, HostRules
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.load import Site, site_of
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.firewall import IP_TOOLS, Table
-from multicast_harness._internal.site.scripts.boot_files import affects_only_multicast
-from multicast_harness._internal.site.scripts.kernel_commands import parse_shell_line
+from _mcast_site.changes.needs.catalogue import MEMBERSHIPS, QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.ingest.bundles import Inputs, Member, MemberKind, Snapshot
+from _mcast_site.ingest.bundles.content import from_bytes
+from _mcast_site.ingest.draft.evidence import Evidence, HostRules
+from _mcast_site.ingest.draft.firewall.rule_texts import listing_of
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.load import Site, site_of
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.devices import Device
+from _mcast_site.model.firewall import IP_TOOLS, Table
+from _mcast_site.model.scripts.boot_files import affects_only_multicast
+from _mcast_site.model.scripts.kernel_commands import parse_shell_line
 from ..procedures.ordering.assessments import assessment_of
 from ..rehearsal.network import uses_multicast
 from . import scripts

@@ -8,28 +8,19 @@ from fnmatch import fnmatchcase
 from functools import cached_property
 from itertools import permutations
 
-from multicast_harness._internal.analysis.observations.boots import BootError, BootErrorKind
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.judge import judge_history, overall
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.redundancy import (
-    DownLink,
-    describe_down_links,
-    link_up_since_s,
-)
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
-from multicast_harness._internal.changes.needs.assessment import NeedResult, Pair
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.health.measurement import RunHealth, measure_health
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.scripts.unit_changes import (
-    Properties,
-    configured_unit,
-    has_started,
-    parse_units,
-)
+from _mcast.analysis.observations.boots import BootError, BootErrorKind
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import judge_history, overall
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.redundancy import DownLink, describe_down_links, link_up_since_s
+from _mcast.config.cluster import Transport
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast_site.changes.change_check.hosts.boot_result import BootResult, BootStage
+from _mcast_site.changes.needs.assessment import NeedResult, Pair
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.health.measurement import RunHealth, measure_health
+from _mcast_site.model.scripts.unit_changes import Properties, configured_unit, has_started, parse_units
 from ..procedures.ordering.assessments import assessment_of
 from . import scripts
 from .command_trace import without_marks

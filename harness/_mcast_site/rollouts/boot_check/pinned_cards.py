@@ -7,12 +7,12 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.ini import sections
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.scenario.sections.nics import NIC_NAME
+from _mcast.scenario.sections.nics import NIC_NAME
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
+from _mcast_site.ingest.configs.syntax.ini import sections
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.site_network.wiring import Card
 from .disks import DiskFile, HostDisks
 
 _FOLDERS = ("/lib", "/usr/lib", "/usr/local/lib", "/etc")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import fields, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.errors import ExitCode
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.needs.catalogue import QUORUM
 from ..rehearsal.end_state import describe_failure
 from ..rehearsal.result import Rehearsal
 from ..rehearsal.runbook import Runbook

@@ -6,25 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.output import (
-    OutputKind,
-    check_output,
-    check_output_folder,
-    write_output,
-    write_output_folder,
-)
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.secrets import HIDDEN, redact_file, redact_settings
-from multicast_harness._internal.testing.scenario_data import (
-    BlockList,
-    OneLine,
-    dump_scenario,
-    with_auto_backend,
-)
-from multicast_harness._internal.testing.trial import duration
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ArgumentError
+from _mcast.output import OutputKind, check_output, check_output_folder, write_output, write_output_folder
+from _mcast.scenario.file_names import SUFFIXES
+from _mcast.secrets import HIDDEN, redact_file, redact_settings
+from _mcast.testing.scenario_data import BlockList, OneLine, dump_scenario, with_auto_backend
+from _mcast.testing.trial import duration
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
 from . import scripts
 from .disks import DiskFile
 from .gaps import has_removed_secret

@@ -9,24 +9,24 @@ from dataclasses import replace
 from itertools import count
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.image_sources import ImageSource
-from multicast_harness._internal.ingest.site_network.builder import stand_in_switch
-from multicast_harness._internal.ingest.site_network.meshes import mesh_pairs
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.replica.lab_corosync import with_image
-from multicast_harness._internal.replica.linux_states import Section, format_commands
-from multicast_harness._internal.replica.plans import DEFAULT_MEMBERSHIP_S
-from multicast_harness._internal.scenario.sections.nics import NIC_NAME
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.scripts.boot_software import routed_interfaces
-from multicast_harness._internal.site.scripts.unit_changes import configured_unit
-from multicast_harness._internal.testing.scenario_data import BlockList, OneLine
-from multicast_harness._internal.testing.trial import duration
+from _mcast.config.boot_software import routed_interfaces
+from _mcast.config.cluster import Transport
+from _mcast.config.linux_commands import command
+from _mcast.image_sources import ImageSource
+from _mcast.scenario.sections.nics import NIC_NAME
+from _mcast.testing.scenario_data import BlockList, OneLine
+from _mcast.testing.trial import duration
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.needs.catalogue import Need, NeedKind
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.site_network.builder import stand_in_switch
+from _mcast_site.ingest.site_network.meshes import mesh_pairs
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.scripts.unit_changes import configured_unit
+from _mcast_site.replica.lab_corosync import with_image
+from _mcast_site.replica.linux_states import Section, format_commands
+from _mcast_site.replica.plans import DEFAULT_MEMBERSHIP_S
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.steps import RolloutStep, perform
 from ..rehearsal.multicast_timers import MulticastTimers

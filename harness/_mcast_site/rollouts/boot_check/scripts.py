@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 
-from multicast_harness._internal.ingest.configs.linux.running_state import SHAPERS
+from _mcast_site.ingest.configs.linux.running_state import SHAPERS
 
 FOLDER = "/var/lib/mcast"
 """The folder with the scripts, the ``new`` files, and the lists ``removed``, ``watched`` and ``units``."""

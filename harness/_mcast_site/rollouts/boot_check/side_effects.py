@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import MeasuredChange, Unverified
-from multicast_harness._internal.changes.change_check.rejections import Rejection
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.site.host_settings.sysctl_changes import SysctlChange, compare_sysctls
-from multicast_harness._internal.site.scripts.unit_changes import has_stopped, is_skipped, untested_properties
-from multicast_harness._internal.text import abbreviate
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.text import abbreviate
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.line_diff import MeasuredChange, Unverified
+from _mcast_site.changes.change_check.rejections import Rejection
+from _mcast_site.model.host_settings.sysctl_changes import SysctlChange, compare_sysctls
+from _mcast_site.model.scripts.unit_changes import has_stopped, is_skipped, untested_properties
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from ..rehearsal.host_links import host_table
 from . import scripts

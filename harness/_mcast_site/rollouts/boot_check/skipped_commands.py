@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.text import abbreviate
+from _mcast.assumptions import AssumptionCode
+from _mcast.text import abbreviate
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.replica.plans import SOURCE
 from . import scripts
 from .command_trace import TracedFile
 from .measurement import BootMeasurement

@@ -8,23 +8,23 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.inputs.pending_interfaces import PENDING_INTERFACES
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import TOOLS
-from multicast_harness._internal.ingest.host_systems import INTERFACES, host_system
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls.files import PROXMOX
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.scripts.startup_lines import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.change_check.inputs.pending_interfaces import PENDING_INTERFACES
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.configs.linux.compiled_rules import TOOLS
+from _mcast_site.ingest.host_systems import INTERFACES, host_system
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.node_firewalls.files import PROXMOX
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.host_settings.tools import Tool
+from _mcast_site.model.scripts.startup_lines import (
     SYSCTL_CONF,
     SYSCTL_LINK,
     boot_order,
     is_sysctl_file,
     read_sysctls,
 )
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.kernel_state import NetworkChange
 from .disks import DiskFile, HostDisks
 from .pinned_cards import addressing_unit, pinned_cards

@@ -9,20 +9,18 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.acceptance import AcceptArgument
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY, Unverified
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.lost_multicast import (
-    with_lost_multicast,
-)
-from multicast_harness._internal.engine.images.preparation import prepare
-from multicast_harness._internal.errors import LabError, RuleRejectedError, ScenarioError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.output import write_output_folder
-from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.replica.trial_lab import StalledError
+from _mcast.engine.images.preparation import prepare
+from _mcast.errors import LabError, RuleRejectedError, ScenarioError
+from _mcast.output import write_output_folder
+from _mcast_site.changes.change_check.acceptance import AcceptArgument
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.line_diff import BOOT_REMEDY, Unverified
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.lost_multicast import with_lost_multicast
+from _mcast_site.ingest.load import Site
+from _mcast_site.replica.budget import Budget, OutOfTimeError
+from _mcast_site.replica.scenario_runs import ScenarioRuns
+from _mcast_site.replica.trial_lab import StalledError
 from ..rehearsal.workflow import ProgressReporter, choose_backend
 from . import gaps, scripts
 from .control import Scope

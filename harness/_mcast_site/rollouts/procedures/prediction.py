@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import parse_snapshots
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.ingest.edited_archives import apply_edits
-from multicast_harness._internal.ingest.load import Site
+from _mcast_site.changes.change_check.inputs.snapshot_files import parse_snapshots
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.ingest.edited_archives import apply_edits
+from _mcast_site.ingest.load import Site
 from .instructions.model import CommandBlock, Instructions
 from .instructions.steps import step_instructions
 from .instructions.switches import confirmations, save_commands, with_time_to_confirm

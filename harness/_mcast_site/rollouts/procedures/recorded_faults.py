@@ -5,20 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.health.comparison import RING, HealthPattern
-from multicast_harness._internal.ingest.live_commands import is_unmodelled, unknown_effect
-from multicast_harness._internal.ingest.site_network.hosts import Host, RecordedFault
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    Verb,
-    parse_kernel_command,
-)
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.health.comparison import RING, HealthPattern
+from _mcast_site.ingest.live_commands import is_unmodelled, unknown_effect
+from _mcast_site.ingest.site_network.hosts import Host, RecordedFault
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_kernel_command
+from _mcast_site.replica.kernel_state.comparison import HostNetworkState
+from _mcast_site.replica.kernel_state.model import HostState
 
 
 def recorded_faults(

@@ -9,18 +9,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import chain
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.evidence import is_same_host, listing_of, read_evidence
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import Versions
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.hosts import HostInterface, HostNetwork
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.needs.evidence import is_same_host, listing_of, read_evidence
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.versions import Versions
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import Device
+from _mcast_site.model.hosts import HostInterface, HostNetwork
 from .instructions.file_steps import changed_files
 from .ordering.restarts import usual_tool
 from .recorded_rules import rules_lost_to_hooks

@@ -5,18 +5,18 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.evidence import is_same_host
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.edited_archives import describe_lost_rules
-from multicast_harness._internal.ingest.live_commands import with_inserted_rule
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
-from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.site.host_files import StartupCommand
-from multicast_harness._internal.site.scripts.kernel_commands import Verb
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.firewall.rules import RuleAction
+from _mcast_site.changes.needs.evidence import is_same_host
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.edited_archives import describe_lost_rules
+from _mcast_site.ingest.live_commands import with_inserted_rule
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.firewall import Table
+from _mcast_site.model.host_files import StartupCommand
+from _mcast_site.model.scripts.kernel_commands import Verb
 from .ordering.restarts import decide_restarts
 
 _KEEPS_RULES = frozenset({"-n", "--noflush"})

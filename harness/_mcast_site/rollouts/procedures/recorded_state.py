@@ -10,35 +10,28 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.evidence import is_same_host, read_evidence
-from multicast_harness._internal.changes.needs.lost_multicast import (
-    with_lost_multicast,
-)
-from multicast_harness._internal.changes.needs.running_state import (
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast_site.changes.needs.evidence import is_same_host, read_evidence
+from _mcast_site.changes.needs.lost_multicast import with_lost_multicast
+from _mcast_site.changes.needs.running_state import (
     with_absent_nodes,
     with_daemons,
     with_listed_interfaces,
     with_observed_quorum,
 )
-from multicast_harness._internal.changes.needs.start_state.start_comparison import observed_pattern
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import Versions
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import (
-    WHOLE_HOST,
-    Host,
-    PolicyRoute,
-    RecordedState,
-)
-from multicast_harness._internal.site.linux_commands import LinuxCommand
-from multicast_harness._internal.site.names import match_device_name
+from _mcast_site.changes.needs.start_state.start_comparison import observed_pattern
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.versions import Versions
+from _mcast_site.ingest.bundles.limits import InputFileError
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import WHOLE_HOST, Host, PolicyRoute, RecordedState
+from _mcast_site.model.names import match_device_name
 from .recorded_links import with_recorded_links
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
-    from multicast_harness._internal.replica.kernel_state.routing import Route
+    from _mcast_site.replica.kernel_state.comparison import HostNetworkState
+    from _mcast_site.replica.kernel_state.routing import Route
 
 _PORTABLE_SYSCTLS = ("net.ipv4.", "net.ipv6.")
 """The prefixes of the settings that exist without further kernel modules."""
@@ -63,7 +56,7 @@ def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, 
     """Return the state that each archive of a site records, by the name of its host."""
     if not site.inputs.snapshots:
         return {}
-    from multicast_harness._internal.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
+    from _mcast_site.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
     from .recorded_faults import recorded_faults, wrong_gateways  # noqa: PLC0415
 
     recorded = {}
@@ -124,7 +117,7 @@ def _recorded_state(host_state: HostNetworkState) -> RecordedState:
 
 def _sysctl_commands(host_state: HostNetworkState) -> dict[str, list[LinuxCommand]]:
     """Return the commands for a host's IP settings, by the interface that must exist before they run."""
-    from multicast_harness._internal.replica.kernel_state.sysctls import sysctl_steps  # noqa: PLC0415  only archives need it
+    from _mcast_site.replica.kernel_state.sysctls import sysctl_steps  # noqa: PLC0415  only archives need it
 
     sysctls = []
     for option in host_state.options:

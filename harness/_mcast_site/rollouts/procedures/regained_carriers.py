@@ -6,13 +6,10 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import Protocol, TypeVar
 
-from multicast_harness._internal.changes.needs.running_state import (
-    cards_without_carrier,
-    hosts_that_regain_carrier,
-)
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.load import Site
+from _mcast.errors import HarnessError
+from _mcast_site.changes.needs.running_state import cards_without_carrier, hosts_that_regain_carrier
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.load import Site
 
 
 class _Change(Protocol):

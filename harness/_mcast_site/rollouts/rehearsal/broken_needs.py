@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.changes.change_check.line_diff import Downtime
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.change_check.line_diff import Downtime
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.catalogue import QUORUM
 from ..procedures.ordering.candidates import best_order
 from ..procedures.ordering.storage import loses_storage, newly_broken, storage_needs
 from ..procedures.ordering.syntax import StepParser

@@ -5,29 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.cluster_check import change_effect
-from multicast_harness._internal.changes.change_check.line_diff import (
-    SettingChange,
-    Unverified,
-    changed_settings,
-)
-from multicast_harness._internal.changes.change_check.losses import PossibleLoss
-from multicast_harness._internal.changes.needs.catalogue import list_needs
-from multicast_harness._internal.changes.needs.cluster_versions import has_redundant_ring
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.evidence import has_settled_hooks
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import cluster_differences
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
-from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.corosync_keys import ChangeEffect, Trait, has_trait
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.fencing import FencingKind, FencingPolicy
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.cluster_check import change_effect
+from _mcast_site.changes.change_check.line_diff import SettingChange, Unverified, changed_settings
+from _mcast_site.changes.change_check.losses import PossibleLoss
+from _mcast_site.changes.needs.catalogue import list_needs
+from _mcast_site.changes.needs.cluster_versions import has_redundant_ring
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.evidence import has_settled_hooks
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.linux.cluster import clause_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
 from ..procedures.ordering.steps import StepAction, StepTransition
 from ..procedures.ordering.transients import restarts_link
 from .firewall_coverage import untracking_lines

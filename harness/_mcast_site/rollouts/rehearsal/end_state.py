@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BOOT_TITLE
-from multicast_harness._internal.changes.change_check.line_diff import UninstalledFile, Unverified
-from multicast_harness._internal.changes.change_check.load_check import Loader, check_loading
-from multicast_harness._internal.changes.change_check.needs_check import NeedOptions
-from multicast_harness._internal.changes.change_check.report import NEEDS_TITLE, ChangeReport
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.tickets.check import Evaluate, TicketCheck
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import Site
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.hosts.boot_result import BOOT_TITLE
+from _mcast_site.changes.change_check.line_diff import UninstalledFile, Unverified
+from _mcast_site.changes.change_check.load_check import Loader, check_loading
+from _mcast_site.changes.change_check.needs_check import NeedOptions
+from _mcast_site.changes.change_check.report import NEEDS_TITLE, ChangeReport
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.tickets.check import Evaluate, TicketCheck
+from _mcast_site.ingest.load import Site
 from .coverage import as_rehearsed, without_applied
 from .inputs import Rollout
 

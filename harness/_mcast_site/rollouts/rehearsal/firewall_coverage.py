@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.changes.needs.catalogue import corosync_needs
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule, RuleAction
-from multicast_harness._internal.site.firewall import Table
+from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast.net.protocols.firewall.rules import FirewallRule, RuleAction
+from _mcast_site.changes.needs.catalogue import corosync_needs
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.model.firewall import Table
 from .switch_coverage import Place
 
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.changes.needs.state import is_same_config
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import with_ascii_spaces
+from _mcast.errors import ArgumentError
+from _mcast_site.changes.needs.state import is_same_config
+from _mcast_site.ingest.bundles import open_inputs
+from _mcast_site.ingest.outputs.base.terminal_cleanup import with_ascii_spaces
 from ..procedures.ordering import proxmox
 from ..procedures.ordering.procedures import RolloutProcedure
 from ..procedures.ordering.steps import RolloutStep, StepTransition, perform

@@ -4,26 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
-from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.live_commands import is_covered, is_unmodelled
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.cards.uplinks import kernel_mode
-from multicast_harness._internal.site.devices import Port, Value
-from multicast_harness._internal.site.host_settings import options
-from multicast_harness._internal.site.host_settings.defaults import resolve_port, resolve_settings
-from multicast_harness._internal.site.hosts import OVS_INTERNAL
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    Verb,
-    parse_shell_line,
-)
+from _mcast_site.changes.change_check.line_diff import SettingChange
+from _mcast_site.ingest.configs.hooks import hooks_by_line
+from _mcast_site.ingest.configs.linux.links import DOWN, PEER_PORT
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.live_commands import is_covered, is_unmodelled
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.hosts import Exit, Host
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.attachments import OVS
+from _mcast_site.model.cards.uplinks import kernel_mode
+from _mcast_site.model.devices import Port, Value
+from _mcast_site.model.host_settings import options
+from _mcast_site.model.host_settings.defaults import resolve_port, resolve_settings
+from _mcast_site.model.hosts import OVS_INTERNAL
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_shell_line
 from ..procedures.ordering.kernel_state import NetworkChange
 from .host_links import host_table
 from .switch_coverage import Place

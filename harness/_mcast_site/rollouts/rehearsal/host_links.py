@@ -6,25 +6,21 @@ import zlib
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.live_commands import is_unmodelled
-from multicast_harness._internal.ingest.site_network.hosts import Exit, Host, PolicyRoute
-from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.cards.uplinks import kernel_mode
-from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
-from multicast_harness._internal.site.host_settings import options
-from multicast_harness._internal.site.host_settings.interfaces import (
+from _mcast_site.ingest.live_commands import is_unmodelled
+from _mcast_site.ingest.site_network.hosts import Exit, Host, PolicyRoute
+from _mcast_site.model.attachments import OVS
+from _mcast_site.model.cards.uplinks import kernel_mode
+from _mcast_site.model.devices import Bridge, Port, Settings, State
+from _mcast_site.model.host_settings import options
+from _mcast_site.model.host_settings.interfaces import (
     ActiveInterface,
     ovs_bridge_columns,
     ovs_port_columns,
     port_options,
 )
-from multicast_harness._internal.site.host_settings.options import translate
-from multicast_harness._internal.site.hosts import OVS_INTERNAL
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    Subject,
-    Verb,
-    parse_kernel_command,
-)
+from _mcast_site.model.host_settings.options import translate
+from _mcast_site.model.hosts import OVS_INTERNAL
+from _mcast_site.model.scripts.kernel_commands import Subject, Verb, parse_kernel_command
 from .links import VETH_PEER, LinkTable, ReplicaLink
 from .vswitch_table import VswitchPort, VswitchTable
 

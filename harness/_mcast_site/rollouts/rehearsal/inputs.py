@@ -6,21 +6,18 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.cluster_needs.dependencies import LineDependencies
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import (
-    load_snapshots,
-    parse_snapshots,
-)
-from multicast_harness._internal.changes.change_check.needs_check import NeedOptions, cluster_file_name
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.cluster_versions import NoClusterError
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.tickets.check import CommandFile
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from _mcast.assumptions import Assumption
+from _mcast_site.changes.change_check.cluster_needs.dependencies import LineDependencies
+from _mcast_site.changes.change_check.inputs.snapshot_files import load_snapshots, parse_snapshots
+from _mcast_site.changes.change_check.needs_check import NeedOptions, cluster_file_name
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.cluster_versions import NoClusterError
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.tickets.check import CommandFile
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.tickets.editor import Command
+from _mcast_site.site_options import NO_OPTIONS, SiteOptions
 from ..procedures.ordering.procedures import RolloutProcedure
 from ..procedures.ordering.syntax import StepParser
 from ..procedures.recorded_state import with_recorded_state

@@ -6,16 +6,16 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.change_check.load_check import Loader, check_loading
-from multicast_harness._internal.changes.change_check.needs_check import CheckScope, NeedOptions
-from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.batch.coordinator import Batch
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.change_check.load_check import Loader, check_loading
+from _mcast_site.changes.change_check.needs_check import CheckScope, NeedOptions
+from _mcast_site.changes.needs.state import SiteState, is_same_config
+from _mcast_site.ingest.load import Site
+from _mcast_site.site_options import NO_OPTIONS, SiteOptions
 from ..procedures.ordering import differences
 from ..procedures.ordering.steps import Operation, StepAction, StepTransition
 from ..procedures.ordering.syntax import StepParser

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.host_load import longest_delay_s, scheduling_delay
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.replica.plans import SOURCE
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.host_load import longest_delay_s, scheduling_delay
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.runner.retry import UNNOTICED_TOKEN_SHARE
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast_site.changes.needs.balancing_bonds import balancing_assumptions
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.reconvergence import reconvergence_assumptions
 from ..procedures.ordering.steps import Operation, RolloutStep, StepAction, perform

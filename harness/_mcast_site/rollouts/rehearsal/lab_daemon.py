@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from itertools import combinations
 
-from multicast_harness._internal.changes.needs.cluster_versions import has_redundant_ring
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast_site.changes.needs.cluster_versions import has_redundant_ring
+from _mcast_site.changes.needs.state import SiteState
 
 
 def has_hidden_split(state: SiteState) -> bool:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.site_network.hosts import WHOLE_HOST, RecordedFault
-from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
-from multicast_harness._internal.site.host_settings.options import BOND_DELAYS
-from multicast_harness._internal.site.hosts import BRIDGE_PORT
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast_site.ingest.site_network.hosts import WHOLE_HOST, RecordedFault
+from _mcast_site.model.host_settings.defaults import KERNEL_DEFAULTS
+from _mcast_site.model.host_settings.options import BOND_DELAYS
+from _mcast_site.model.hosts import BRIDGE_PORT
 from .vswitch_table import VswitchTable, vswitch_additions, vswitch_removals
 
 VETH_PEER = "peer"

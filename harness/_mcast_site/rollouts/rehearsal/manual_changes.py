@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import is_multicast_change
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import Outage, PortKey
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from _mcast_site.changes.change_check.switches.multicast_settings import is_multicast_change
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import Outage, PortKey
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import Port
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.multicast_templates import multicast_steps
 from ..procedures.ordering.switch_settings import changed_lines, changed_ports

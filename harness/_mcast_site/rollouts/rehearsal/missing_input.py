@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult, Pair
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
-from multicast_harness._internal.text import abbreviate
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast.text import abbreviate
+from _mcast_site.changes.needs.assessment import Assessment, NeedResult, Pair
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import SiteState
 
 _MAX_NAMED = 3
 

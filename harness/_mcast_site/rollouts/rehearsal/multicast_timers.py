@@ -5,15 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.replica.plans import (
-    DEFAULT_MEMBERSHIP_S,
-    plan_of_network,
-    switch_timers_s,
-)
-from multicast_harness._internal.site.devices import Bridge
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast.errors import ScenarioError
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.model.devices import Bridge
+from _mcast_site.replica.plans import DEFAULT_MEMBERSHIP_S, plan_of_network, switch_timers_s
 from ..procedures.instructions.file_steps import changed_files
 from ..procedures.ordering.kernel_state import NetworkChange
 from ..procedures.ordering.steps import StepAction, StepTransition

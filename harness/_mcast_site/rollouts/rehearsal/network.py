@@ -11,25 +11,15 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.ingest.site_network.builder import (
-    SiteNetwork,
-    build_network,
-    stand_in_switch,
-)
-from multicast_harness._internal.ingest.site_network.queriers import queried_vlans
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.testing.scenario_data import (
-    CITATIONS,
-    OneLine,
-    Section,
-    variant_changes,
-    without_citations,
-)
-from multicast_harness._internal.text import abbreviate
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.testing.scenario_data import CITATIONS, OneLine, Section, variant_changes, without_citations
+from _mcast.text import abbreviate
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.ingest.site_network.builder import SiteNetwork, build_network, stand_in_switch
+from _mcast_site.ingest.site_network.queriers import queried_vlans
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Card
+from _mcast_site.replica.plans import SOURCE
 
 LinkName = str | tuple[str, ...]
 _PLACEHOLDERS = IPv4Network("198.19.0.0/16")

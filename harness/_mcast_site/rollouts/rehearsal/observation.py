@@ -6,26 +6,21 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 from itertools import combinations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability, gaps
-from multicast_harness._internal.analysis.verdicts.crashes import describe_failed_start
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, severity
-from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
-from multicast_harness._internal.analysis.verdicts.redundancy import (
-    DownLink,
-    describe_down_links,
-    down_links,
-    without_device_vote,
-)
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult, Pair
-from multicast_harness._internal.changes.needs.catalogue import QUORUM, QUORUM_DEVICE
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.engine.runner.review.clusters import clusters_of
-from multicast_harness._internal.health.measurement import RunHealth, measure_health
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.text import join_names
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.availability import Availability, gaps
+from _mcast.analysis.verdicts.crashes import describe_failed_start
+from _mcast.analysis.verdicts.fencing import assess_cluster, severity
+from _mcast.analysis.verdicts.model import FencingState, NodeFencing
+from _mcast.analysis.verdicts.redundancy import DownLink, describe_down_links, down_links, without_device_vote
+from _mcast.config.cluster import Transport
+from _mcast.engine.runner.review.clusters import clusters_of
+from _mcast.text import join_names
+from _mcast_site.changes.needs.assessment import Assessment, NeedResult, Pair
+from _mcast_site.changes.needs.catalogue import QUORUM, QUORUM_DEVICE
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.health.measurement import RunHealth, measure_health
+from _mcast_site.health.symptom import Symptom
 from ..procedures.ordering.assessments import assessment_of, link_needs
 from ..procedures.ordering.safety import Harm, predict_harm, predict_lost_group, predict_pause_harm
 from ..procedures.ordering.steps import StepAction

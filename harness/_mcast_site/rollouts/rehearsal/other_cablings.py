@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.cablings.doubts import (
-    CablingDoubt,
-    Evaluation,
-    find_cabling_doubt,
-)
-from multicast_harness._internal.changes.needs.cablings.search import Alternative
-from multicast_harness._internal.changes.needs.state import SiteState
+from _mcast_site.changes.needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
+from _mcast_site.changes.needs.cablings.search import Alternative
+from _mcast_site.changes.needs.state import SiteState
 from ..procedures.ordering.procedures import RolloutProcedure
 from ..procedures.ordering.steps import perform
 from ..procedures.ordering.syntax import StepParser

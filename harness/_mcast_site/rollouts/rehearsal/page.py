@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.change_check.listings import describe_change
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.reporting.html.templating import render_template
+from _mcast.reporting.html.templating import render_template
+from _mcast_site.changes.change_check.listings import describe_change
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
 from ..procedures.instructions.model import CommandBlock
 from ..procedures.ordering.assessments import assessment_of
 from . import runbook_text

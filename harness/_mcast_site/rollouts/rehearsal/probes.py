@@ -7,14 +7,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, VRRP
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.linux_states import Section
-from multicast_harness._internal.testing.scenario_data import OneLine
-from multicast_harness._internal.testing.trial import duration
+from _mcast.net.protocols.firewall.packet import TCP, UDP, VRRP
+from _mcast.net.wire.membership import Address
+from _mcast.testing.scenario_data import OneLine
+from _mcast.testing.trial import duration
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import Need, NeedKind
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.replica.linux_states import Section
 from ..procedures.instructions.requirements import PingRequirement
 
 _PROTOCOLS = {TCP: "tcp", UDP: "udp", VRRP: "vrrp"}

@@ -7,29 +7,29 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.assumptions import Selector
-from multicast_harness._internal.analysis.verdicts.crashes import describe_failed_start
-from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
-from multicast_harness._internal.analysis.verdicts.judge import judge_history, overall
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring, possibly_excluded
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.engine.kernels import cache as kernel_cache
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
-from multicast_harness._internal.image_sources import ImageSource
-from multicast_harness._internal.plan.types.expected import ExpectQueries
-from multicast_harness._internal.replica.budget import OutOfTimeError
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.replica.trial_lab import StalledError
-from multicast_harness._internal.site.cluster import Program
-from multicast_harness._internal.text import join_names
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.assumptions import Selector
+from _mcast.analysis.verdicts.crashes import describe_failed_start
+from _mcast.analysis.verdicts.host_load import describe_aborts
+from _mcast.analysis.verdicts.judge import judge_history, overall
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption
+from _mcast.config.cluster import Program
+from _mcast.engine.kernels import cache as kernel_cache
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
+from _mcast.image_sources import ImageSource
+from _mcast.plan.types.expected import ExpectQueries
+from _mcast.text import join_names
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.predicted_health import forms_ring, possibly_excluded
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.replica.budget import OutOfTimeError
+from _mcast_site.replica.plans import SOURCE
+from _mcast_site.replica.scenario_runs import ScenarioRuns
+from _mcast_site.replica.trial_lab import StalledError
 from ..procedures.ordering.candidates import AlternativeProcedure, alternatives, best_order
 from ..procedures.ordering.procedures import RolloutProcedure, find_rollback
 from ..procedures.ordering.steps import StepAction, with_undo_versions

@@ -8,29 +8,29 @@ from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.acceptance import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast.output import OutputKind, write_output_folder
+from _mcast.terminal import wrap_lines
+from _mcast.testing.scenario_data import dump_scenario, with_auto_backend
+from _mcast.text import count, join_names
+from _mcast.verdict import Decision, can_hide_failure, decide
+from _mcast_site.changes.change_check.acceptance import (
     Doubt,
     NextStep,
     is_accepted,
     list_next_steps,
     next_step_lines,
 )
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.listings import assumption_lines, describe_change
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.change_check.uncertain_failures import describe_deciding_default
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.output import OutputKind, write_output_folder
-from multicast_harness._internal.replica.linux_states import Section
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.terminal import wrap_lines
-from multicast_harness._internal.testing.scenario_data import dump_scenario, with_auto_backend
-from multicast_harness._internal.text import count, join_names
-from multicast_harness._internal.verdict import Decision, can_hide_failure, decide
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.change_check.listings import assumption_lines, describe_change
+from _mcast_site.changes.change_check.report import ChangeReport
+from _mcast_site.changes.change_check.uncertain_failures import describe_deciding_default
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.replica.linux_states import Section
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from . import runbook_text
 from .broken_needs import describe_broken_needs

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.text import join_names
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.instructions.model import CommandBlock, Instructions
 from ..procedures.instructions.requirements import READ_BACK
 from ..procedures.instructions.shell import Preamble

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.terminal import wrap_lines
-from multicast_harness._internal.text import count, join_names
+from _mcast.terminal import wrap_lines
+from _mcast.text import count, join_names
 from ..procedures.instructions.model import CommandBlock, CommandKind
 from ..procedures.instructions.shell import Preamble
 from ..procedures.instructions.switches import confirmations

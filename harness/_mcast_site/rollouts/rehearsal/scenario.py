@@ -8,39 +8,22 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import QUORUM_DEVICE
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import (
-    early_nodes,
-    forms_ring,
-    possibly_excluded,
-)
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    link_addresses,
-    parse_address,
-)
-from multicast_harness._internal.image_sources import ImageSource
-from multicast_harness._internal.ingest.node_firewalls import (
-    NodeFirewall,
-    compile_node_firewall,
-    removal_commands,
-)
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.replica.cluster_scenario import HEAVY_LOAD
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    AUTHKEY,
-    COROSYNC,
-    lab_corosync_file,
-    stand_in_key,
-)
-from multicast_harness._internal.replica.lab_corosync import with_image
-from multicast_harness._internal.replica.linux_states import Section, format_commands
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.testing.scenario_data import BlockList, OneLine
-from multicast_harness._internal.testing.trial import duration, fencing_section
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.image_sources import ImageSource
+from _mcast.testing.scenario_data import BlockList, OneLine
+from _mcast.testing.trial import duration, fencing_section
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import QUORUM_DEVICE
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.predicted_health import early_nodes, forms_ring, possibly_excluded
+from _mcast_site.changes.needs.state import SiteState, link_addresses, parse_address
+from _mcast_site.ingest.node_firewalls import NodeFirewall, compile_node_firewall, removal_commands
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.replica.cluster_scenario import HEAVY_LOAD
+from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key
+from _mcast_site.replica.lab_corosync import with_image
+from _mcast_site.replica.linux_states import Section, format_commands
 from ..procedures.instructions.path_checks import required_pings
 from ..procedures.ordering.assessments import assessment_of, link_needs
 from ..procedures.ordering.steps import StepAction

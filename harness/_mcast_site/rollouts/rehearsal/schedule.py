@@ -6,8 +6,8 @@ import math
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring, possibly_excluded
-from multicast_harness._internal.changes.needs.state import SiteState
+from _mcast_site.changes.needs.predicted_health import forms_ring, possibly_excluded
+from _mcast_site.changes.needs.state import SiteState
 from ..procedures.ordering.assessments import assessment_of, link_needs
 from ..procedures.ordering.steps import (
     Operation,

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
-from multicast_harness._internal.ingest.load import Site
+from _mcast.assumptions import Assumption
+from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
+from _mcast_site.ingest.load import Site
 from ..procedures.ordering.steps import StepAction
 from .lab_daemon import has_hidden_split
 from .rehearser import ProcedureTrial

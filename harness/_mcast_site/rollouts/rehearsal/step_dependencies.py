@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.needs_check import flooding_doubts
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.needs.switching import Outage
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.change_check.needs_check import flooding_doubts
+from _mcast_site.changes.change_check.report import ChangeReport
+from _mcast_site.changes.needs.switching import Outage
 from .inputs import Rollout
 from .rehearser import ProcedureTrial
 

@@ -6,7 +6,7 @@ import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.output import FolderFile
+from _mcast.output import FolderFile
 from ..procedures.instructions.model import CommandBlock, CommandKind
 from . import runbook_text
 from .runbook import Runbook, RunbookStep

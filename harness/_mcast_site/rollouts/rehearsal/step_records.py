@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, Queried
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.plan.types.live_ports import PortStatus
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp, Queried
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast_site.ingest.site_network.wiring import Card
 from ..procedures.instructions.requirements import PingRequirement
 from .probes import NeedProbes, ping_name
 from .schedule import Slot

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import (
+from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.changes.change_check.switches.multicast_settings import (
     is_multicast_change,
     multicast_settings,
 )
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.setting_effects.links import INGRESS_FILTERING
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.site_network.builder import build_network
-from multicast_harness._internal.site.devices import vlan_subject
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.configs.base.classify import rule_for
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.base.setting_effects.links import INGRESS_FILTERING
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.site_network.builder import build_network
+from _mcast_site.model.devices import vlan_subject
 
 Place = tuple[str, int]
 _PORT_KEYS = frozenset(

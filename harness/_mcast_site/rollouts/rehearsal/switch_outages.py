@@ -5,24 +5,24 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.cluster_needs.old_token import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.tree_timers import port_delay_s
+from _mcast_site.changes.change_check.cluster_needs.old_token import (
     for_old_release,
     may_have_old_token,
     with_old_token,
 )
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.end_state.limits import root_timers_assumption
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.emit.model import SWITCH_RESTART_S, OutageScope, SwitchEffect
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
-from multicast_harness._internal.replica.linux_states import Section
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.site.port_trees import PortTree, longest_root_delay_s, port_tree, trunk_trees
-from multicast_harness._internal.site.tree_timers import port_delay_s
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.end_state.limits import root_timers_assumption
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.emit.model import SWITCH_RESTART_S, OutageScope, SwitchEffect
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import SwitchLink
+from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree, trunk_trees
+from _mcast_site.replica.linux_states import Section
+from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.switch_effects import End, ends_of, switch_outages
 from ..procedures.ordering.transients import LINK_RESTART_S, spare_time_s

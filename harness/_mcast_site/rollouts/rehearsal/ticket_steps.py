@@ -10,13 +10,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.tickets.check import CommandFile, read_change
-from multicast_harness._internal.changes.tickets.planner import Planner
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.tickets.editor import Command
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.tickets.check import CommandFile, read_change
+from _mcast_site.changes.tickets.planner import Planner
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.tickets.editor import Command
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.procedures import RolloutProcedure
 from ..procedures.ordering.steps import Operation, RolloutStep, StepAction, StepTransition, perform

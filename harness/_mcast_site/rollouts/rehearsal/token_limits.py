@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast.config.linux_commands import LinuxCommand, parse_command
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.replica.plans import SOURCE
 
 _MESSAGE_BYTES = 8000
 _IDLE_ROTATIONS = 8

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.site.ovs_commands import SEPARATOR, VSCTL
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.config.ovs_commands import SEPARATOR, VSCTL
 
 Columns = Mapping[str, str]
 """Database columns, as ``ovs-vsctl set`` spells them. A missing column has its default value."""

@@ -9,25 +9,25 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, Unverified
-from multicast_harness._internal.changes.change_check.needs_check import CablingQuestion
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.change_check.uncertain_failures import default_behind_outage
-from multicast_harness._internal.changes.needs.cablings.doubts import CablingDoubt
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring, possibly_excluded
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool, has_corosync
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.events import Event, Progress
-from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.replica.budget import Budget
-from multicast_harness._internal.replica.lab_corosync import LabCorosync
-from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.site.changes import UnknownNetwork
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.netns.hosts.commands import find_tool, has_corosync
+from _mcast.engine.runner import backends
+from _mcast.engine.runner.events import Event, Progress
+from _mcast.errors import HarnessError, HostError
+from _mcast_site.changes.change_check.line_diff import BootDoubt, Unverified
+from _mcast_site.changes.change_check.needs_check import CablingQuestion
+from _mcast_site.changes.change_check.report import ChangeReport
+from _mcast_site.changes.change_check.uncertain_failures import default_behind_outage
+from _mcast_site.changes.needs.cablings.doubts import CablingDoubt
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.predicted_health import forms_ring, possibly_excluded
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.model.changes import UnknownNetwork
+from _mcast_site.replica.budget import Budget
+from _mcast_site.replica.lab_corosync import LabCorosync
+from _mcast_site.replica.plans import SOURCE
+from _mcast_site.replica.scenario_runs import ScenarioRuns
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.differences import with_resolved_names
 from ..procedures.ordering.search import Goal, OrderSearch
@@ -39,9 +39,7 @@ from .broken_needs import storage_doubts
 from .end_state import end_state_report, is_left_to_lab, is_viable
 from .inputs import Rollout
 from .lab_daemon import describe_missing_ring
-from .missing_input import (
-    describe_missing_files,
-)
+from .missing_input import describe_missing_files
 from .rehearser import ProcedureTrial, RehearsalOutcome, Rehearser
 from .result import NOT_YET_REHEARSED, MissingLab, Rehearsal
 from .schedule import Slot

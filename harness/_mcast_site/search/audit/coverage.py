@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.assumed_delays import assumed_without_tree
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS, depends_on_root
-from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S, MIN_FORWARD_DELAY_S
-from .failure_types import Failure, FailureKind
-from .failures import SiteComponents
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.tree_timers import FORWARD_DELAY_S, MIN_FORWARD_DELAY_S
+from _mcast.plan.assumed_delays import assumed_without_tree
+from _mcast.plan.resolve.device_names import chassis_of
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.search.failures.components import SiteComponents
+from _mcast.search.failures.model import Failure, FailureKind
+from _mcast.search.failures.network import AuditedNetwork
+from _mcast_site.model.port_trees import USUAL_ROOT_TIMERS, depends_on_root
 from .returns import blocking_ports
-from .site import AuditedNetwork
 
 _TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
 _TRAFFIC = "other traffic is ignored"

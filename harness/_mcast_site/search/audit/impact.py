@@ -9,25 +9,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLink, Record
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.availability import (
-    SETTLING_S,
-    Availability,
-    Period,
-    clipped,
-    gaps,
-)
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, format_length
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, describe_down_links
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.cached_assumptions import cacheable_assumptions
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
-from multicast_harness._internal.plan.types.model import ExpectCluster
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterLink, Record
+from _mcast.analysis.verdicts import phrases
+from _mcast.analysis.verdicts.availability import SETTLING_S, Availability, Period, clipped, gaps
+from _mcast.analysis.verdicts.fencing import assess_cluster, format_length
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.analysis.verdicts.redundancy import DownLink, describe_down_links
+from _mcast.assumptions import Assumption
+from _mcast.engine.runner.cached_assumptions import cacheable_assumptions
+from _mcast.engine.runner.predict import Prediction
+from _mcast.plan.types.fencing import FencingKind, FencingPolicy
+from _mcast.plan.types.model import ExpectCluster
+from _mcast.plan.workloads.corosync import PlanCorosync
 from .model import FailureImpact
 
 _LATE_S = 30.0

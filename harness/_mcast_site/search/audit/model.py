@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import IntEnum, StrEnum
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.verdict import decide
-from .failure_types import Failure
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption
+from _mcast.errors import ExitCode
+from _mcast.search.failures.model import Failure
+from _mcast.verdict import decide
+from _mcast_site.model.changes import SiteChange
 
 
 class RemedyKind(StrEnum):

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.scenario.source import Data, closest
-from multicast_harness._internal.site_options import NO_FENCING
-from multicast_harness._internal.testing.trial import Edit, edited, fencing_section
-from .site import AuditedNetwork, plan_network
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.tools import CorosyncUse
+from _mcast.scenario.source import Data, closest
+from _mcast.search.failures.network import AuditedNetwork, plan_network
+from _mcast.testing.trial import Edit, edited, fencing_section
+from _mcast_site.site_options import NO_FENCING
 
 
 class AuditError(HarnessError):

@@ -7,18 +7,21 @@ from dataclasses import dataclass
 from ipaddress import IPv4Network
 from itertools import count
 
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.emit.site_change import site_change
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.types.model import PeerKind
-from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
-from multicast_harness._internal.scenario.sections.nics import Nic
-from multicast_harness._internal.scenario.source import Data, to_data
-from multicast_harness._internal.site.changes import ManualEdit, SiteChange
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.testing.trial import Edit, duration
+from _mcast.analysis.verdicts import phrases
+from _mcast.config.cluster import Transport
+from _mcast.plan.resolve.device_names import chassis_of
+from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast.plan.types.model import PeerKind
+from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
+from _mcast.scenario.sections.nics import Nic
+from _mcast.scenario.source import Data, to_data
+from _mcast.search.failures.components import SiteComponents
+from _mcast.search.failures.model import FailureKind
+from _mcast.search.failures.network import AuditedNetwork
+from _mcast.testing.trial import Edit, duration
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.emit.site_change import site_change
+from _mcast_site.model.changes import ManualEdit, SiteChange
 from ..fix.failover_candidates import (
     portfast_change,
     slow_channels,
@@ -26,11 +29,8 @@ from ..fix.failover_candidates import (
     updelay_change,
     written_bonds,
 )
-from .failure_types import FailureKind
-from .failures import SiteComponents
 from .model import FailureImpact, FailureTrial, RemedyKind
 from .returns import blocking_ports
-from .site import AuditedNetwork
 
 _HOSTS = frozenset({FailureKind.NODE, FailureKind.QUORUM_DEVICE})
 _SILENT = frozenset({FailureKind.LINK_SILENT, FailureKind.MEMBER_SILENT})

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
+from _mcast.analysis.verdicts import phrases
+from _mcast.plan.resolve.device_names import chassis_of
+from _mcast.search.failures.components import SiteComponents
+from _mcast.search.failures.model import BlockingPort, Failure, FailureKind, StepData
+from _mcast.search.failures.network import AuditedNetwork
 from ..fix.failover_candidates import fail_back_switch, written_bonds
-from .failure_types import BlockingPort, Failure, FailureKind, StepData
-from .failures import SiteComponents
 from .model import FailureTrial
-from .site import AuditedNetwork
 
 _FLAP_S = 1.0
 _RESTART_S = 60.0

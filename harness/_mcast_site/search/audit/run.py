@@ -7,27 +7,27 @@ from contextlib import closing
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
-from multicast_harness._internal.engine.runner.cached_assumptions import planned_assumptions
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.plan.relevance import relevant_assumptions
-from multicast_harness._internal.plan.types.conditional import without_folder
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.tools import CorosyncSettings
-from multicast_harness._internal.testing.trial import GENERATED
-from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
+from _mcast.analysis.verdicts.verification import Verification, verify
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.batch.coordinator import Batch, PlanFactory
+from _mcast.engine.runner.cached_assumptions import planned_assumptions
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.plan.relevance import relevant_assumptions
+from _mcast.plan.types.conditional import without_folder
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.tools import CorosyncSettings
+from _mcast.search.failures.components import SiteComponents, pairs_of
+from _mcast.search.failures.model import Failure
+from _mcast.search.failures.network import AuditedNetwork
+from _mcast.testing.trial import GENERATED
+from _mcast.verdict import Claim, Context, can_hide_failure
 from . import coverage, reproduction
-from .failure_types import Failure
-from .failures import SiteComponents, pairs_of
 from .impact import Observation, describe, describe_idle_nodes, observe
 from .model import AuditResult, FailureTrial, Finding, Remedy
 from .reduction import read_site
 from .remedies import Adviser, Candidate, remedy_change
 from .returns import returns_of
-from .site import AuditedNetwork
 
 OnProgress = Callable[[int, int, str], None]
 """A function that receives the number of finished predictions, their current total, and a description."""

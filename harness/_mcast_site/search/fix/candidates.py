@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import chain
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.network import Link, Network
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.network import Link, Network
 from .cluster_candidates import setting_changes
 from .failover_candidates import failover_changes
 from .firewall_candidates import firewall_changes

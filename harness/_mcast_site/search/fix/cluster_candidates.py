@@ -10,11 +10,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
-from multicast_harness._internal.plan.types.fencing import STARTUP_GRACE_S, FencingKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.cluster import MAX_LINKS, KnetLink, LinkMode, Transport
+from _mcast.config.cluster import MAX_LINKS, KnetLink, LinkMode, Transport
+from _mcast.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from _mcast.plan.types.fencing import STARTUP_GRACE_S, FencingKind
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
 from .model import CandidateChange, Risk
 
 _LONGER_TOKENS_S = (5.0, 10.0)

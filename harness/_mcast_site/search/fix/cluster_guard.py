@@ -9,15 +9,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, format_length
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.outages import STALL_S
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.engine.runner.review.clusters import clusters_of
-from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.availability import Availability
+from _mcast.analysis.verdicts.fencing import assess_cluster, format_length
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.outages import STALL_S
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import Prediction
+from _mcast.engine.runner.review.clusters import clusters_of
+from _mcast.plan.types.model import ExpectCluster, Plan
 
 _DETECTION_TOKENS = 2.2
 """The time that corosync needs to drop a silent node, as a multiple of the token timeout."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate, PrimaryReselect
-from multicast_harness._internal.scenario.sections.network import Network
+from _mcast.plan.resolve.device_names import chassis_of, owner_of
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles import DataPlane
+from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate, PrimaryReselect
+from _mcast.scenario.sections.network import Network
 from .model import CandidateChange, Change, Place, Risk
 
 _UPDELAY_MARGIN_S = 5.0

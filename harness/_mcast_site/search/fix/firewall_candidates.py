@@ -12,41 +12,19 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address, ip_interface
 from itertools import pairwise, product
 
-from multicast_harness._internal.emit.network import device_names
-from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.outcomes import (
-    FlowContext,
-    TooManyRulesError,
-    chain_results,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMPV6,
-    IGMP,
-    TCP,
-    UDP,
-    VRRP,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.settings.firewall import (
-    read_rules,
-    replace_typographic_characters,
-    uses_legacy,
-)
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.sections.firewall import Firewall
-from multicast_harness._internal.scenario.sections.network import Nodes
-from multicast_harness._internal.site.openings import (
-    ADDRESS_RESOLUTION,
-    ALL_GROUPS,
-    MEMBERSHIP,
-    ChainAddress,
-    Opening,
-)
-from multicast_harness._internal.text import join_names
+from _mcast.net.protocols.firewall.loading import load_ruleset
+from _mcast.net.protocols.firewall.outcomes import FlowContext, TooManyRulesError, chain_results
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, TCP, UDP, VRRP, Direction, Packet
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.net.wire.membership import Address
+from _mcast.plan.settings.firewall import read_rules, replace_typographic_characters, uses_legacy
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.sections.firewall import Firewall
+from _mcast.scenario.sections.network import Nodes
+from _mcast.text import join_names
+from _mcast_site.emit.network import device_names
+from _mcast_site.model.openings import ADDRESS_RESOLUTION, ALL_GROUPS, MEMBERSHIP, ChainAddress, Opening
 from .model import CandidateChange, Change, Permitted, Risk
 
 _Sample = tuple[Packet, Direction, FlowContext]

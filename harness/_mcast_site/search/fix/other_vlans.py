@@ -12,13 +12,13 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import Prediction
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.network import Network
+from _mcast_site.model.vlan_ranges import format_ranges
 from .model import CandidateChange, Change, Risk
 
 _DURATION = "600s"

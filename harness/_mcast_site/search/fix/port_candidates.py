@@ -11,16 +11,16 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.network import Link, Network, Nodes
-from multicast_harness._internal.scenario.sections.nics import Nic
-from multicast_harness._internal.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.scenario.source import to_data
-from multicast_harness._internal.site.port_flags import PORT_FLAGS
+from _mcast.plan.types.disconnections import DisconnectionKind
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.network import Link, Network, Nodes
+from _mcast.scenario.sections.nics import Nic
+from _mcast.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
+from _mcast.scenario.sections.switches import Switch
+from _mcast.scenario.source import to_data
+from _mcast_site.model.port_flags import PORT_FLAGS
 from .firewall_candidates import cluster_ports
 from .model import CandidateChange, Change, Permitted, Place, Risk
 

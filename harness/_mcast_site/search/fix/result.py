@@ -5,15 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.verdict import decide
-from multicast_harness._internal.verdict.acceptance import unaccepted
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.verification import Verification, verify
+from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.engine.runner.sensitivity import Sensitivity
+from _mcast.errors import ExitCode
+from _mcast.plan.types.model import Plan
+from _mcast.verdict import decide
+from _mcast.verdict.acceptance import unaccepted
+from _mcast_site.model.changes import SiteChange
 from .search import SearchResult
 
 

@@ -18,15 +18,15 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
-from multicast_harness._internal.scenario.source import Mapping, parse, put
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.verification import Verification, verify
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import Prediction
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import ExpectCluster, Plan
+from _mcast.scenario.loader import LoadedVariant, revise_variant
+from _mcast.scenario.source import Mapping, parse, put
 from .candidates import CandidateChange, Change, Risk, candidate_changes
 from .cluster_guard import ClusterGuard
 from .other_vlans import OtherVlans

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.model import Plan, PlanSwitch
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.profiles import DataPlane
 
 
 def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Iterator[Assumption]:

@@ -7,11 +7,11 @@ from itertools import chain
 
 from pydantic import BaseModel
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch
-from multicast_harness._internal.scenario.sections.network import Link, Network
-from multicast_harness._internal.scenario.sections.switches import Switch
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
+from _mcast.scenario.sections.network import Link, Network
+from _mcast.scenario.sections.switches import Switch
 from .model import CandidateChange, Place, Risk
 
 _NO_SETTINGS = frozenset(

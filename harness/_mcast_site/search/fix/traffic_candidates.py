@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Iterator
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.streams import Cast
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.streams import Cast
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.tools import CorosyncUse
 from .model import CandidateChange, Risk
 
 _IPV4 = 4

@@ -3,23 +3,17 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.comparison.compare import compare
-from multicast_harness._internal.analysis.comparison.model import Agreement, DifferenceKind
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.model import (
-    Ended,
-    HostDisturbance,
-    Mode,
-    Sent,
-    StepExecuted,
-    TableUpdate,
-)
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.snooping import SnoopingConfig
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.model import (
+
+from _mcast.analysis.comparison.compare import compare
+from _mcast.analysis.comparison.model import Agreement, DifferenceKind
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.model import Ended, HostDisturbance, Mode, Sent, StepExecuted, TableUpdate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.snooping import SnoopingConfig
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.impairment import Impairment
+from _mcast.plan.types.model import (
     Audience,
     End,
     ExpectDelivery,
@@ -29,8 +23,7 @@ from multicast_harness._internal.plan.types.model import (
     PeerKind,
     PlanLink,
 )
-from multicast_harness._internal.plan.types.model import Subject as Asked
-
+from _mcast.plan.types.model import Subject as Asked
 from support.fakes.factory import (
     GROUP,
     before,
@@ -158,7 +151,7 @@ def test_filters_router_ports_queriers_and_modes_are_compared():
 
 def test_native_switch_mode_is_not_compared():
     mode = Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=parse_cause("configured"))
-    from multicast_harness._internal.scenario.profiles import DataPlane  # noqa: PLC0415
+    from _mcast.scenario.profiles import DataPlane  # noqa: PLC0415
 
     genuine = replace(PLAN, switches=(replace(PLAN.switches[0], data_plane=DataPlane.LINUX_BRIDGE),))
     assert two([mode], [replace(mode, snooping=False)], genuine).agreement is Agreement.ALIKE

@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 
 NETWORK = """\
 scenario: A cable that loses some frames

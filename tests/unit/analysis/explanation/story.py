@@ -7,22 +7,14 @@ sw2:p2 and a trunk from p9 to p9.
 from dataclasses import replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.analysis.explanation import HopKind, explain
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode, StepExecuted, TableUpdate
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier import QuerierConfig
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import (
-    Action,
-    ActionKind,
-    End,
-    HostQuerier,
-    ImpairedEnd,
-    PeerKind,
-)
-
+from _mcast.analysis.explanation import HopKind, explain
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp, Mode, StepExecuted, TableUpdate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier import QuerierConfig
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import Action, ActionKind, End, HostQuerier, ImpairedEnd, PeerKind
 from support.fakes.factory import GROUP, plan, run, traffic
 
 SPEED_ONE = plan(speed=1.0, duration_s=400.0)

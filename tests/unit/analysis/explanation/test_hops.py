@@ -4,20 +4,14 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.analysis.explanation import HopKind, explain
-from multicast_harness._internal.analysis.explanation.path import exits
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, Membership, Sent
-from multicast_harness._internal.net.protocols.snooping_config import Lookup
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from multicast_harness._internal.plan.types.model import (
-    ActionKind,
-    Cast,
-    FirewallCommand,
-    ImpairedEnd,
-    PlanLink,
-)
 
+from _mcast.analysis.explanation import HopKind, explain
+from _mcast.analysis.explanation.path import exits
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import HostDisturbance, Membership, Sent
+from _mcast.net.protocols.snooping_config import Lookup
+from _mcast.plan.types.impairment import FrameKind, Impairment
+from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, ImpairedEnd, PlanLink
 from support.fakes.factory import GROUP, plan, run, stream, traffic, two_switches
 from tests.unit.analysis.explanation.story import (
     SPEED_ONE,

@@ -3,11 +3,10 @@
 import pickle
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation import Explanation, Hop, HopKind, lines
-from multicast_harness._internal.analysis.explanation.text import hop_lines
-from multicast_harness._internal.plan.types.model import PeerKind, PlanLink
-from multicast_harness._internal.reporting.text import explanation_data
-
+from _mcast.analysis.explanation import Explanation, Hop, HopKind, lines
+from _mcast.analysis.explanation.text import hop_lines
+from _mcast.plan.types.model import PeerKind, PlanLink
+from _mcast.reporting.text import explanation_data
 from support.fakes.factory import GROUP, node, switch, two_switches
 from tests.unit.analysis.explanation.story import SPEED_ONE, aged, explained, member, mode
 

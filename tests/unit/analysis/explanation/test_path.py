@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.path import exits, path_between
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.explanation.path import exits, path_between
+from _mcast.analysis.observations.history import History
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 
 NETWORK = """\
 scenario: Four switches, two ways

@@ -4,17 +4,17 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Igmp, Membership, TableUpdate
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.protocols.querier import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, HeaderCheck, RelayTo
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from multicast_harness._internal.plan.types.model import ActionKind, FirewallCommand, Forgery, PeerKind
-from multicast_harness._internal.scenario.profiles import DataPlane
 
+from _mcast.analysis.observations.model import Igmp, Membership, TableUpdate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.protocols.querier import QuerierConfig
+from _mcast.net.protocols.snooping_config import FloodUntil, HeaderCheck, RelayTo
+from _mcast.net.wire.membership import Query
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.impairment import FrameKind, Impairment
+from _mcast.plan.types.model import ActionKind, FirewallCommand, Forgery, PeerKind
+from _mcast.scenario.profiles import DataPlane
 from support.fakes.factory import GROUP, stream
 from tests.unit.analysis.explanation.story import (
     ASKS,

@@ -2,8 +2,7 @@
 
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from support.fakes.factory import two_switches
 from tests.unit.analysis.explanation.story import (
     AGED_ROUTER,

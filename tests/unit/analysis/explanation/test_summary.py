@@ -2,11 +2,10 @@
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.snooping_config import RelayTo
+from _mcast.plan.types.by_protocol import ByProtocol
 from tests.unit.analysis.explanation.story import (
     ASKS,
     WITH_ROUTER,

@@ -3,19 +3,11 @@
 import json
 
 import pytest
-from multicast_harness._internal.analysis.observations.causes import (
-    format_cause,
-    in_brackets,
-    parse_cause,
-)
-from multicast_harness._internal.analysis.observations.model import Mode
-from multicast_harness._internal.analysis.observations.record import Recorder, read
-from multicast_harness._internal.net.protocols.causes import (
-    NO_CAUSE,
-    UNEXPLAINED,
-    CauseKind,
-    TableChangeCause,
-)
+
+from _mcast.analysis.observations.causes import format_cause, in_brackets, parse_cause
+from _mcast.analysis.observations.model import Mode
+from _mcast.analysis.observations.record import Recorder, read
+from _mcast.net.protocols.causes import NO_CAUSE, UNEXPLAINED, CauseKind, TableChangeCause
 
 HOST, ROUTER6 = "10.77.0.3", "fe80::9"
 FORMAT_1 = {

@@ -3,9 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import (
     Arrived,
     Ended,
     HostDisturbance,
@@ -15,8 +16,7 @@ from multicast_harness._internal.analysis.observations.model import (
     StepExecuted,
     TableUpdate,
 )
-from multicast_harness._internal.plan.types.model import Action, ActionKind
-
+from _mcast.plan.types.model import Action, ActionKind
 from support.fakes.factory import GROUP, plan, run, stream, traffic
 
 PLAN = plan(speed=1.0)

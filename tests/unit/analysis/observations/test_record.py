@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.model import (
     Arrived,
     Ended,
     HostDisturbance,
@@ -21,9 +22,9 @@ from multicast_harness._internal.analysis.observations.model import (
     StepExecuted,
     TableUpdate,
 )
-from multicast_harness._internal.analysis.observations.record import FILE_NAME, KINDS, Recorder, read
-from multicast_harness._internal.errors import HostError, ScenarioError
-from multicast_harness._internal.net.protocols.causes import TableChangeCause
+from _mcast.analysis.observations.record import FILE_NAME, KINDS, Recorder, read
+from _mcast.errors import HostError, ScenarioError
+from _mcast.net.protocols.causes import TableChangeCause
 
 SENT = Sent(at_s=1.0, stream=1, sender="n1", first=0, count=2)
 ARRIVED = Arrived(at_s=1.25, stream=1, sender="n1", sequence=0, hosts=("n2", "n2"), flooded=("n3",))

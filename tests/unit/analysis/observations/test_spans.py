@@ -6,15 +6,9 @@ from itertools import pairwise
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.analysis.observations.schedule import due, first_due, near
-from multicast_harness._internal.analysis.observations.spans import (
-    Spans,
-    intersect,
-    normalise,
-    size,
-    subtract,
-)
 
+from _mcast.analysis.observations.schedule import due, first_due, near
+from _mcast.analysis.observations.spans import Spans, intersect, normalise, size, subtract
 from support.fakes.factory import stream
 
 ranges = st.lists(st.tuples(st.integers(0, 30), st.integers(0, 30)), max_size=6)

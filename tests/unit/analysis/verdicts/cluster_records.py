@@ -1,7 +1,6 @@
 """The scenario sections and the records of a cluster on the network of ``recorded_runs``."""
 
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterQuorum, ToolReplies
-
+from _mcast.analysis.observations.model import ClusterFormed, ClusterQuorum, ToolReplies
 from tests.unit.analysis.verdicts.recorded_runs import NODES
 
 

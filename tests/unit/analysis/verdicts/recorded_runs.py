@@ -3,10 +3,9 @@
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.plan.build import build_all
-
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.plan.build import build_all
 from support.fakes.factory import run
 
 PASSED, FAILED, INCONCLUSIVE = Status.PASSED, Status.FAILED, Status.INCONCLUSIVE

@@ -4,8 +4,9 @@ from dataclasses import replace
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import (
     LOGGED_PAUSE,
     STALL,
     ClusterLink,
@@ -14,10 +15,9 @@ from multicast_harness._internal.analysis.observations.model import (
     StepExecuted,
     ToolCrashed,
 )
-from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE, describe_failed_start
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.analysis.verdicts.stalls import may_pass_through_stall
-
+from _mcast.analysis.verdicts.crashes import RING_MERGE, describe_failed_start
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.stalls import may_pass_through_stall
 from tests.unit.analysis.verdicts.cluster_records import cluster, deliveries, ring, split, votes
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,

@@ -1,16 +1,11 @@
 """Ring membership is evaluated on every node of a cluster."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
-    ClusterFormed,
-    HostDisturbance,
-    ToolCrashed,
-    ToolEnded,
-)
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.observations.model import ClusterFormed, HostDisturbance, ToolCrashed, ToolEnded
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 from support.fakes.factory import run
 
 SCENARIO = """\

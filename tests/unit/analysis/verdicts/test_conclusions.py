@@ -1,11 +1,11 @@
 """The conclusion of a failed verdict holds for all the pairs that it describes."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.plan.types.model import ExpectDelivery
 
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.analysis.verdicts import phrases
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.plan.types.model import ExpectDelivery
 from support.fakes.factory import before, everything, nothing, plan, run, subject, traffic, where
 
 PLAN = plan(3)

@@ -10,16 +10,12 @@ from tempfile import TemporaryDirectory
 from typing import get_args
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.host_checks import ConnectionsProbed
-from multicast_harness._internal.analysis.observations.program_records import (
-    ProgramExited,
-    ProgramOutput,
-    ProgramStarted,
-)
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.plan.types.model import Expectation
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.host_checks import ConnectionsProbed
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.plan.types.model import Expectation
 from support.fakes.factory import run
 from support.scenarios.contradictions import contradictions, undetected_contradictions
 from support.scenarios.predicted import plan_of, records_of

@@ -3,23 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Membership, Sent, StepExecuted
-from multicast_harness._internal.analysis.verdicts.judge import (
-    OffendingDatagram,
-    Reception,
-    Status,
-    judge,
-    overall,
-)
-from multicast_harness._internal.plan.types.model import (
-    Action,
-    ActionKind,
-    Audience,
-    Cast,
-    ExpectDelivery,
-    ExpectMatrix,
-)
 
+from _mcast.analysis.observations.model import Membership, Sent, StepExecuted
+from _mcast.analysis.verdicts.judge import OffendingDatagram, Reception, Status, judge, overall
+from _mcast.plan.types.model import Action, ActionKind, Audience, Cast, ExpectDelivery, ExpectMatrix
 from support.fakes.factory import (
     before,
     everything,

@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import FencingReady, NodeReset, ToolEnded
-from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.analysis.verdicts.model import FencingState
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import FencingReady, NodeReset, ToolEnded
+from _mcast.analysis.verdicts.availability import Availability
+from _mcast.analysis.verdicts.fencing import assess_cluster
+from _mcast.analysis.verdicts.model import FencingState
 from tests.unit.analysis.verdicts.cluster_records import cluster, deliveries, ring, split, votes
 from tests.unit.analysis.verdicts.recorded_runs import NODES, lab_run, planned
 

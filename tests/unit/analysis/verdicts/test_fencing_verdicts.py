@@ -5,7 +5,8 @@ Pacemaker manual.
 """
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.model import (
     ClusterFormed,
     ClusterQuorum,
     ClusterStartFailed,
@@ -14,12 +15,11 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolEnded,
     ToolReplies,
 )
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.text import as_json, render
-from multicast_harness._internal.scenario.loader import load
-
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.reporting.text import as_json, render
+from _mcast.scenario.loader import load
 from support.fakes.factory import run
 
 PASSED, FAILED, INCONCLUSIVE = Status.PASSED, Status.FAILED, Status.INCONCLUSIVE

@@ -7,20 +7,16 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.model import (
-    Arrived,
-    HostDisturbance,
-    Mode,
-    TableUpdate,
-)
-from multicast_harness._internal.analysis.verdicts import phrases as words
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.net.protocols.causes import NO_CAUSE
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.model import (
+
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.model import Arrived, HostDisturbance, Mode, TableUpdate
+from _mcast.analysis.verdicts import phrases as words
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.net.protocols.causes import NO_CAUSE
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.impairment import Impairment
+from _mcast.plan.types.model import (
     Audience,
     End,
     ExpectDelivery,
@@ -31,7 +27,6 @@ from multicast_harness._internal.plan.types.model import (
     ExpectTables,
     ImpairedEnd,
 )
-
 from support.fakes.factory import (
     GROUP,
     before,

@@ -4,10 +4,10 @@ from dataclasses import replace
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.analysis.observations.host_checks import ConnectionsProbed
-from multicast_harness._internal.analysis.observations.model import ToolEnded, ToolReplies, ToolStatistics
-from multicast_harness._internal.errors import ScenarioError
 
+from _mcast.analysis.observations.host_checks import ConnectionsProbed
+from _mcast.analysis.observations.model import ToolEnded, ToolReplies, ToolStatistics
+from _mcast.errors import ScenarioError
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
     DROP,

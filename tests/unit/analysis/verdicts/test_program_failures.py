@@ -1,11 +1,12 @@
 """A program that fails inside a ``never_prints`` window cannot satisfy the expectation."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramStarted
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.programs import evaluate_program
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramStarted
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.programs import evaluate_program
+from _mcast.plan.build import build_all
 
 SCENARIO = """\
 scenario: A program that may exit

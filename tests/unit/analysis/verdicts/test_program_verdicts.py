@@ -1,16 +1,16 @@
 """Expectations about programs consider each host and each execution, and only the named program."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.program_records import (
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.program_records import (
     OUTPUT_LIMIT_EXCEEDED,
     ProgramExited,
     ProgramOutput,
     ProgramStarted,
 )
-from multicast_harness._internal.analysis.verdicts.judge import judge, overall
-from multicast_harness._internal.analysis.verdicts.programs import describe_misbehaviour
-
+from _mcast.analysis.verdicts.judge import judge, overall
+from _mcast.analysis.verdicts.programs import describe_misbehaviour
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
     FAILED,

@@ -4,13 +4,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, Queried, TableUpdate
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectQueries, ExpectTables
 
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.model import HostDisturbance, Queried, TableUpdate
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import UNBOUNDED, ExpectQueries, ExpectTables
 from support.fakes.factory import GROUP, plan, run, traffic, where
 
 R1, R2 = "10.77.0.5", "10.77.0.9"

@@ -4,10 +4,10 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterReload
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.observations.model import ClusterLink, ClusterReload
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.plan.build import build_all
 from support.scenarios.corosync_files import files, step, write
 from tests.unit.analysis.verdicts.recorded_runs import FAILED, INCONCLUSIVE, PASSED, lab_run
 

@@ -6,10 +6,11 @@ import math
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.comparison.model import DifferenceKind
-from multicast_harness._internal.analysis.comparison.reports import report_differences
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.comparison.model import DifferenceKind
+from _mcast.analysis.comparison.reports import report_differences
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import (
     Ended,
     HostDisturbance,
     Membership,
@@ -19,12 +20,11 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.analysis.verdicts.model import Reception, Status
-from multicast_harness._internal.plan.types.model import UNBOUNDED, Cast, ExpectReport
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Reception, Status
+from _mcast.plan.types.model import UNBOUNDED, Cast, ExpectReport
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
 from support.fakes.factory import plan as plan_of
 from support.fakes.factory import where
 from support.scenarios.probe_tools import probe_tool

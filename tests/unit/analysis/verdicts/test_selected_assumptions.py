@@ -3,16 +3,16 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.analysis.observations.model import ClusterLost, UserspaceRouting
-from multicast_harness._internal.analysis.observations.program_records import ProgramStarted
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.analysis.verdicts.model import result_assumptions
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition as Condition
-from multicast_harness._internal.plan.types.conditional import ConditionalAssumption
 
+from _mcast.analysis.observations.boots import BootError
+from _mcast.analysis.observations.model import ClusterLost, UserspaceRouting
+from _mcast.analysis.observations.program_records import ProgramStarted
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import result_assumptions
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.plan.types.conditional import AssumptionCondition as Condition
+from _mcast.plan.types.conditional import ConditionalAssumption
 from tests.unit.analysis.verdicts.cluster_records import ring, split
 from tests.unit.analysis.verdicts.recorded_runs import lab_run, planned, verdict_of
 

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Membership, Sent
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.plan.types.model import UNBOUNDED, Audience, ExpectSilence
 
+from _mcast.analysis.observations.model import Membership, Sent
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.plan.types.model import UNBOUNDED, Audience, ExpectSilence
 from support.fakes.factory import before, everything, nothing, plan, run, stream, subject, traffic, where
 
 PLAN = plan(speed=1.0)

@@ -3,7 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.model import (
     Arrived,
     HostDisturbance,
     Membership,
@@ -11,8 +12,7 @@ from multicast_harness._internal.analysis.observations.model import (
     Sent,
     StepExecuted,
 )
-from multicast_harness._internal.analysis.verdicts.judge import judge
-
+from _mcast.analysis.verdicts.judge import judge
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
     DROP,

@@ -1,10 +1,10 @@
 """Stops and heals: when delivery ends, and when it comes back."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Sent, StepExecuted
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge
-from multicast_harness._internal.plan.types.model import ExpectHeal, ExpectStop
 
+from _mcast.analysis.observations.model import Sent, StepExecuted
+from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.plan.types.model import ExpectHeal, ExpectStop
 from support.fakes.factory import before, everything, nothing, plan, run, since, subject, traffic, where
 
 PLAN = plan(speed=1.0)

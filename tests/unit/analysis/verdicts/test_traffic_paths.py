@@ -1,8 +1,8 @@
 """Every switch that can forward the evaluated traffic is found, so that its assumptions are considered."""
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.paths import egress_ports, reachable_switches
 
+from _mcast.analysis.verdicts.paths import egress_ports, reachable_switches
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

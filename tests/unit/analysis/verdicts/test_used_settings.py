@@ -8,13 +8,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.assumptions import Selector
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.assumptions import Selector
+from _mcast.assumptions import AssumptionCode
+from _mcast.plan.build import build_all
+from _mcast.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from _mcast.scenario.profiles.loader import QUERIER, SETTINGS
 from support.scenarios.predicted import records_of
 
 SCENARIO = """\

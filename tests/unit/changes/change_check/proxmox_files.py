@@ -1,7 +1,6 @@
 """The files of a Proxmox VE cluster, and the results of checking a change to them."""
 
-from multicast_harness._internal.errors import ExitCode
-
+from _mcast.errors import ExitCode
 from tests.unit.changes.change_check.host_files import blamed
 
 NODES = "".join(f" node {{\n  name: n{n}\n  nodeid: {n}\n  ring0_addr: 10.44.0.1{n}\n }}\n" for n in (1, 2))

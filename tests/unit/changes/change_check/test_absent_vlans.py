@@ -1,7 +1,8 @@
 """A host's bridge may drop the VLANs that its switch port is known not to carry."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+
+from _mcast_site.changes.change_check.gate import ChangeCheck
 
 BRIDGE = """\
 auto vmbr0

@@ -5,10 +5,11 @@ from ipaddress import IPv4Address
 from itertools import product
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall import packet_sets
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site.access_lists import deciding_entries, denies, newly_denied
-from multicast_harness._internal.site.devices import AclEntry
+
+from _mcast.net.protocols.firewall import packet_sets
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast_site.model.access_lists import deciding_entries, denies, newly_denied
+from _mcast_site.model.devices import AclEntry
 
 SWITCH = """\
 version 15.2

@@ -6,10 +6,10 @@ from ipaddress import IPv4Interface
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import check_change, rehearse
 from support.changes.address_edits.site import (
     GATEWAY_KINDS,
     GUESTS,

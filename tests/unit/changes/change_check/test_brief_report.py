@@ -4,8 +4,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+
+from _mcast_site.api.changes import check_change
+from _mcast_site.changes.change_check.gate import ChangeCheck
 
 pytestmark = pytest.mark.slow
 

@@ -3,7 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
+
+from _mcast_site.api.changes import check_change
 
 PORTS = (("n1", 40), ("n1", 41), ("n2", 40), ("n2", 41), ("printer", 41))
 SWITCH = "hostname sw1\nvlan 40\nvlan 41\n" + "".join(

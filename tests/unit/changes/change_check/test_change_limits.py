@@ -5,12 +5,12 @@ from ipaddress import IPv4Interface
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.scenario.cluster_config.editing import without_device
 
+from _mcast.cli import execute
+from _mcast.scenario.cluster_config.editing import without_device
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from multicast_harness import check_change, rehearse
 from support.changes.address_edits.site import NODES, UNUSED, Address, healthy_site, node_address
 from support.sites.editing import Files, append, sub, write
 

@@ -3,8 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.cli.configs.change_formats import format_junit
+
+from _mcast_site.api.changes import check_change
+from _mcast_site.cli.configs.change_formats import format_junit
 
 NODE = "node {{\nname: n{0}\nnodeid: {0}\nring0_addr: 10.40.0.1{0}\n{1}}}\n"
 ALLOWED = "switchport trunk allowed vlan"

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.cli.configs.check_change import command
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.cli.configs.check_change import command
 from support.sites.large_sites import LAYOUTS, Size, write_site
 
 

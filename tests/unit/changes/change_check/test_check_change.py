@@ -2,8 +2,9 @@
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.check_change import command
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
+from _mcast_site.cli.configs.check_change import command
 
 SWITCH = """\
 hostname {0}

@@ -3,12 +3,12 @@
 import shutil
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.changes.change_check.cluster_needs import responsible_lines
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.switching import ActivePort, Leg
-from multicast_harness._internal.errors import HarnessError
 
+from _mcast.errors import HarnessError
+from _mcast_site.api.changes import check_change
+from _mcast_site.changes.change_check.cluster_needs import responsible_lines
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.switching import ActivePort, Leg
 from support.sites.editing import append, sub, write
 
 NODES = ("pve1", "pve2", "pve3")

@@ -3,8 +3,9 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.errors import ArgumentError
+
+from _mcast.errors import ArgumentError
+from _mcast_site.api.changes import check_change
 
 SWITCH = """\
 hostname sw1

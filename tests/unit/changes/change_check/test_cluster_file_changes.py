@@ -1,8 +1,8 @@
 """``check-change`` evaluates copies of corosync.conf, unused bind addresses and the migration network."""
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.sites.switch_effect_sites import NODES, SINGLE, catalyst
 
 pytestmark = pytest.mark.slow

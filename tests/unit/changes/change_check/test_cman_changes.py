@@ -3,7 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
+
+from _mcast_site.api.changes import check_change
 
 NODES = ("ash", "elm")
 SWITCH = "hostname sw1\nvlan 40\nno ip igmp snooping\n" + "".join(

@@ -1,7 +1,8 @@
 """A line that is probably a mistake gets the correction that belongs to the code of its note."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.notes import CORRECTIONS, NoteCode
+
+from _mcast_site.ingest.configs.base.notes import CORRECTIONS, NoteCode
 
 NETPLAN = "network:\n  version: 2\n  ethernets:\n    eno1:\n      addresses: [10.0.0.11/24]\n"
 INTERFACES = "auto eno1\niface eno1 inet static\n  address 10.0.0.11/24\n"

@@ -4,12 +4,12 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check.cluster_needs.dependencies import LineDependencies
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast_site.changes.change_check.cluster_needs.dependencies import LineDependencies
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.load import load_site
+from multicast_harness import check_change, rehearse
 from support.sites import collected_sites
 from support.sites.switch_effect_sites import NODES, SINGLE, catalyst, write_site
 

@@ -6,13 +6,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.api.changes import apply_acceptances, check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.acceptance import parse_acceptance
-from multicast_harness._internal.changes.change_check.causes import group_by_cause, join_places, split_places
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.line_diff import (
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.api.changes import apply_acceptances, check_change
+from _mcast_site.changes.change_check.acceptance import parse_acceptance
+from _mcast_site.changes.change_check.causes import group_by_cause, join_places, split_places
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.line_diff import (
     BOOT_REMEDY,
     BootDoubt,
     Downtime,

@@ -4,12 +4,12 @@ from collections import Counter
 from random import Random
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check import gate
-from multicast_harness._internal.changes.change_check.cluster_needs import findings
-from multicast_harness._internal.changes.change_check.line_diff import Downtime
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check import gate
+from _mcast_site.changes.change_check.cluster_needs import findings
+from _mcast_site.changes.change_check.line_diff import Downtime
+from multicast_harness import check_change, rehearse
 from support.sites.editing import sub, write
 
 pytestmark = pytest.mark.slow

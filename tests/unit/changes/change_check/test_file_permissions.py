@@ -4,8 +4,8 @@ import json
 import shutil
 
 import pytest
-from multicast_harness._internal.changes.change_check.hosts.permissions import changes_access
 
+from _mcast_site.changes.change_check.hosts.permissions import changes_access
 from support.properties.answers import PASSED, UNVERIFIED, mcast
 from support.properties.whole_etc import add_host_files
 from support.sites.layouts import LAYOUTS

@@ -5,17 +5,17 @@ from ipaddress import IPv4Address
 from itertools import product
 
 import pytest
-from multicast_harness._internal.changes.change_check import load_check
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.file_parser import FileParser
-from multicast_harness._internal.ingest.rule_files import rule_files
-from multicast_harness._internal.net.protocols.firewall import packet_sets
-from multicast_harness._internal.net.protocols.firewall.difference import compare_tables
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 
+from _mcast.net.protocols.firewall import packet_sets
+from _mcast.net.protocols.firewall.difference import compare_tables
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.pasted import iptables_tables
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast_site.changes.change_check import load_check
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.content import from_bytes
+from _mcast_site.ingest.file_parser import FileParser
+from _mcast_site.ingest.rule_files import rule_files
 from tests.unit.changes.change_check.host_files import HOST, blamed
 
 REPLIES = "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n"

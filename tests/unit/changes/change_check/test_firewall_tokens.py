@@ -3,16 +3,17 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.ingest.draft.outputs import outputs
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.net.protocols.firewall import packet_sets
-from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset
+
+from _mcast.assumptions import Assumption
+from _mcast.net.protocols.firewall import packet_sets
+from _mcast.net.protocols.firewall.outcomes import outcome
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.protocols.firewall.pasted import iptables_ruleset
+from _mcast_site.changes.change_check.hosts.firewall_lines import firewall_findings
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.changes.change_check.losses import ConnectivityLoss
+from _mcast_site.ingest.draft.outputs import outputs
+from _mcast_site.ingest.outputs.base.text import Line
 
 PASSES, FAILS, UNVERIFIED, NARROWED = set(), {ConnectivityLoss}, {Unverified}, {Assumption}
 

@@ -5,8 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.cli.configs.change_formats import format_html
+
+from _mcast_site.api.changes import check_change
+from _mcast_site.cli.configs.change_formats import format_html
 
 EXAMPLE = Path(__file__).parents[4] / "examples" / "proxmox-ve"
 pytestmark = pytest.mark.slow

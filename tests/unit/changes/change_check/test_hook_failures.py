@@ -1,7 +1,8 @@
 """The original ifupdown skips the hooks that follow a failing hook, and ifupdown2 does not."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.line_diff import BootDoubt
+
+from _mcast_site.changes.change_check.line_diff import BootDoubt
 
 FIX = "up echo 0 > /sys/class/net/$IFACE/bridge/multicast_snooping"
 TUNING = "post-up ethtool -K eno1 tso off"

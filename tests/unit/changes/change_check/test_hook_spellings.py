@@ -1,9 +1,9 @@
 """The verdict for a hook depends on its effect, and not on its spelling."""
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from multicast_harness import check_change
 from support.sites.editing import sub
 
 

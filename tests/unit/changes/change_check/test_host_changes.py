@@ -1,8 +1,8 @@
 """``check-change`` compares the resolved state of a host, even without switches or a cluster."""
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
 from tests.unit.changes.change_check.host_files import HOST, blamed
 
 GUESTS = "auto vmbr1\niface vmbr1 inet manual\n  bridge-ports eno3\n  bridge-fd 0\n"

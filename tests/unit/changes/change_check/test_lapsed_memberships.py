@@ -1,9 +1,9 @@
 """A change must not pass if it stops the refresh of the cluster's memberships."""
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import check_change, rehearse
 from support.sites.switch_effect_sites import NODES, catalyst, write_site
 
 pytestmark = pytest.mark.slow

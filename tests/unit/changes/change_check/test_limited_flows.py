@@ -3,10 +3,10 @@
 import shutil
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from _mcast_site.changes.needs.delivery import Health
+from multicast_harness import check_change
 from support.sites.editing import Files, sub, write
 from support.sites.layouts import LAYOUTS
 

@@ -1,7 +1,8 @@
 """``check-change`` follows each corosync link by its number, whichever numbers the cluster uses."""
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 NODES, LINKS = (1, 2), (0, 1, 2)
 

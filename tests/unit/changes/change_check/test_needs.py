@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.errors import ArgumentError, ExitCode
 
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import check_change
 from support.changes.procedures.development import PROCEDURES
 from support.changes.procedures.model import Procedure, Version
 from support.sites.editing import sub

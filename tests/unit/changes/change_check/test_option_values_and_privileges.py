@@ -1,7 +1,8 @@
 """``check-change`` does not pass invalid option values, or changes to an administrator's privileges."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.linux.option_values import invalid_options
+
+from _mcast_site.ingest.configs.linux.option_values import invalid_options
 
 INTERFACES = """\
 auto bond0

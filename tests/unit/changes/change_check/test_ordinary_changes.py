@@ -4,10 +4,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import check_change, rehearse
 from support.sites.editing import Files, append, sub, write
 from support.sites.switch_effect_sites import BOND, SINGLE, catalyst, nexus, routeros, write_site
 

@@ -3,8 +3,8 @@
 import shutil
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.sites.layouts import LAYOUTS
 from tests.unit.changes.change_check.small_site import BOND, NODES, cluster, edited
 

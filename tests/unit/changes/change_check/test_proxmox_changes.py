@@ -1,8 +1,8 @@
 """``check-change`` resolves the firewall files and the SDN files of Proxmox VE."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
 from tests.unit.changes.change_check.host_files import HOST
 from tests.unit.changes.change_check.proxmox_files import CLUSTER, FAILED, PASSED, UNVERIFIED, places
 

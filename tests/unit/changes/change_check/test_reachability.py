@@ -4,9 +4,9 @@ import random
 from itertools import combinations
 
 import pytest
-from multicast_harness._internal.changes.change_check.losses import advised_selector
-from multicast_harness._internal.errors import ArgumentError
 
+from _mcast.errors import ArgumentError
+from _mcast_site.changes.change_check.losses import advised_selector
 from tests.unit.changes.change_check.rack_files import GATEWAY, RACK, access, port, switch, trunk
 
 LAG = (

@@ -1,7 +1,8 @@
 """A renamed network card needs a review in every host format, and so does a reference to its old name."""
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 IFUPDOWN = """\
 auto {defined}

@@ -4,10 +4,11 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
 from multicast_harness import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.errors import ExitCode
 
 LAYOUTS = Path(__file__).parents[4] / "support" / "layouts"
 PVE2 = "pve2/etc/network/interfaces"

@@ -5,9 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import check_change
 from support.changes.address_edits.site import NODES, healthy_site
 from support.sites.editing import Files, append, sub, write
 

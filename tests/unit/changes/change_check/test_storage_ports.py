@@ -1,8 +1,8 @@
 """A lost storage server is attributed to a switch port only if no other port may lead to it."""
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.sites.generated_sites import Site
 
 STORAGE = {"n1/etc/pve/storage.cfg": "pbs: backup\n\tdatastore main\n\tserver 10.0.0.21\n"}

@@ -1,9 +1,10 @@
 """The edit of a sysctl file is evaluated with the files of its own host, in every layout of the input."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import Inputs, Member, Snapshot
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.host_service_files import only_tunes_kernel
+
+from _mcast_site.ingest.bundles import Inputs, Member, Snapshot
+from _mcast_site.ingest.bundles.content import from_bytes
+from _mcast_site.ingest.host_service_files import only_tunes_kernel
 
 LARGE, SMALL, HARMFUL = "net.core.rmem_max=8000000", "net.core.rmem_max=4000000", "net.ipv4.ip_forward=0"
 

@@ -1,10 +1,11 @@
 """What is lost at the moment of a change."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.formatting import format_transition
-from multicast_harness._internal.changes.change_check.transition import Precaution, predict_transitions
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.changes.change_check.formatting import format_transition
+from _mcast_site.changes.change_check.transition import Precaution, predict_transitions
 
 NODES = """\
 scenario: a bridge at each node

@@ -4,9 +4,10 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 NUMBERS = (1, 2)
 NODES = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in NUMBERS)

@@ -1,8 +1,9 @@
 """A VNet exists only on the nodes whose interfaces file includes the file that Proxmox VE generates."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.hosts.proxmox_sdn import sdn_findings
-from multicast_harness._internal.ingest.load import load_site
+
+from _mcast_site.changes.change_check.hosts.proxmox_sdn import sdn_findings
+from _mcast_site.ingest.load import load_site
 
 INTERFACES = "etc/network/interfaces"
 BRIDGE = "auto vmbr0\niface vmbr0 inet static\n\taddress 192.0.2.11/24\n\tbridge-ports eno1\n"

@@ -1,8 +1,9 @@
 """A statement that the device model does not store passes only if it cannot remove a path."""
 
 import pytest
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+
+from _mcast_site.api.changes import check_change
+from _mcast_site.changes.change_check.gate import ChangeCheck
 
 SWITCH = """\
 !RANCID-CONTENT-TYPE: arista

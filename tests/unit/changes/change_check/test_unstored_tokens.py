@@ -1,7 +1,8 @@
 """A change to a token that the device model does not store must not pass."""
 
-import multicast_harness
 import pytest
+
+import multicast_harness
 
 SWITCH = """hostname sw1
 vlan 10

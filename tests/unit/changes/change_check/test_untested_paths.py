@@ -1,10 +1,10 @@
 """A change must not rely on a path or a vendor default that the running site has not tested."""
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.delivery import Health
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.delivery import Health
+from multicast_harness import check_change, rehearse
 from support.sites.switch_effect_sites import JUMBO, NODES, SINGLE, catalyst, routeros, write_site
 
 pytestmark = pytest.mark.slow

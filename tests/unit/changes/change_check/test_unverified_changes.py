@@ -7,8 +7,9 @@ from xml.etree import ElementTree as ET
 import click
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.check_change import command
-from multicast_harness._internal.errors import ExitCode, HostError, Problem, ScenarioError
+
+from _mcast.errors import ExitCode, HostError, Problem, ScenarioError
+from _mcast_site.cli.configs.check_change import command
 
 SWITCH = """\
 hostname {0}
@@ -113,7 +114,7 @@ def test_independent_faults_in_two_files_are_both_named(check):
 
 
 def test_the_search_for_lines_is_bounded_and_keeps_the_cause(check, monkeypatch):
-    monkeypatch.setattr("multicast_harness._internal.changes.change_check.gate._MAX_SIMULATIONS", 1)
+    monkeypatch.setattr("_mcast_site.changes.change_check.gate._MAX_SIMULATIONS", 1)
     text = LEFT + "".join(f"vlan {number}\n" for number in range(70, 78)) + f"{NODE} shutdown\n"
     _, report = check({"left.cfg": text}, options=["--vlan", "40"])
     assert len(blamed(report)) > 1
@@ -493,7 +494,7 @@ def test_a_failed_simulation_is_unverified_when_only_a_firewall_changed(check, m
     def fail(*_):
         raise ScenarioError((Problem(file=Path("draft"), line=1, column=1, message="invalid"),))
 
-    monkeypatch.setattr("multicast_harness._internal.changes.change_check.gate.compare", fail)
+    monkeypatch.setattr("_mcast_site.changes.change_check.gate.compare", fail)
     drop = "-A INPUT -m pkttype --pkt-type multicast -j DROP\n"
     new = {"n1.iptables": FIREWALL.format(f"-A INPUT -p igmp -j ACCEPT\n{drop}")}
     code, report = check(new, {"n1.iptables": FIREWALL.format(drop)})

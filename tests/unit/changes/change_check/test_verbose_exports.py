@@ -1,8 +1,8 @@
 """The defaults in a verbose RouterOS export cannot drop new traffic, but other values can."""
 
 import pytest
-from multicast_harness import check_change
 
+from multicast_harness import check_change
 from support.sites.switch_effect_sites import SINGLE, routeros, write_site
 
 pytestmark = pytest.mark.slow

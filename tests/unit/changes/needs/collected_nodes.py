@@ -9,11 +9,10 @@ from dataclasses import replace
 from functools import lru_cache
 from ipaddress import ip_interface
 
-from multicast_harness._internal.changes.needs.state import ByIdentity, SiteState
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS
-from multicast_harness._internal.ingest.load import Site
-
+from _mcast_site.changes.needs.state import ByIdentity, SiteState
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS
+from _mcast_site.ingest.load import Site
 from support.sites.collected_sites import WORKING, quorum_status
 from support.sites.editing import Edit, Files
 from tests.unit.changes.needs.three_nodes import remove

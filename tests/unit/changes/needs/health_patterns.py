@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from types import SimpleNamespace
 
-from multicast_harness._internal.changes.needs.evidence import SiteEvidence
-from multicast_harness._internal.facts.hosts import Neighbour
-from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property
-from multicast_harness._internal.health.symptom import Symptom, View
+from _mcast_site.changes.needs.evidence import SiteEvidence
+from _mcast_site.facts.hosts import Neighbour
+from _mcast_site.health.comparison import Aspect, HealthPattern, Property
+from _mcast_site.health.symptom import Symptom, View
 
 
 def names(numbers: str) -> tuple[str, ...]:

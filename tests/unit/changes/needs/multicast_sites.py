@@ -5,21 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.changes.needs.catalogue import link_connections
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
-
+from _mcast_site.changes.needs.catalogue import link_connections
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.ingest.site_network.hosts import OwnAddress
 from support.sites.editing import Edit, append, sub
-from tests.unit.changes.needs.three_nodes import (
-    combined,
-    firewall,
-    interfaces,
-    port,
-    totem,
-    transport,
-    trunk,
-)
+from tests.unit.changes.needs.three_nodes import combined, firewall, interfaces, port, totem, transport, trunk
 
 UDP = transport("udp")
 QUERIER = append("sw.cfg", "ip igmp snooping querier\n")

@@ -8,9 +8,8 @@ from dataclasses import replace
 from fnmatch import fnmatch
 from pathlib import Path
 
-from multicast_harness._internal.ingest.file_parser import FileParser
-from multicast_harness._internal.ingest.load import Site, load_site
-
+from _mcast_site.ingest.file_parser import FileParser
+from _mcast_site.ingest.load import Site, load_site
 from support.sites.editing import Edit, Files
 from tests.unit.changes.needs.three_nodes import Cluster
 

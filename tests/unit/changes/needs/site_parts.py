@@ -5,9 +5,8 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Mapping
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.versions import resolve_versions
 from support.sites.editing import Edit, Files, append, sub, write
 from tests.unit.changes.needs.three_nodes import NODES, Cluster, combined, interfaces, remove
 

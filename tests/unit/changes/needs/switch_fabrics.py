@@ -7,11 +7,10 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import Outage, PortKey
-from multicast_harness._internal.ingest.configs.read import read_all
-from multicast_harness._internal.ingest.site_network.wiring import Cable, Card, SwitchLink
-
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import Outage, PortKey
+from _mcast_site.ingest.configs.read import read_all
+from _mcast_site.ingest.site_network.wiring import Cable, Card, SwitchLink
 from support.sites.editing import Edit, Files, append, sub, write
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,

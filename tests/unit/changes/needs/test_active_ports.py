@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.switching import Outage
-from multicast_harness._internal.ingest.site_network.hosts import Bundling
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card
-from multicast_harness._internal.site.link_rules import Segment
 
+from _mcast.config.link_rules import Segment
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.switching import Outage
+from _mcast_site.ingest.site_network.hosts import Bundling
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import (
@@ -23,15 +23,7 @@ from tests.unit.changes.needs.switch_fabrics import (
     with_cables,
     with_switch_edits,
 )
-from tests.unit.changes.needs.three_nodes import (
-    add_to_port,
-    bond,
-    interfaces,
-    lag,
-    set_port,
-    tagged,
-    trunk,
-)
+from tests.unit.changes.needs.three_nodes import add_to_port, bond, interfaces, lag, set_port, tagged, trunk
 
 BACKUP, LACP, STATIC = bond("active-backup"), bond("802.3ad"), bond("balance-xor")
 ACTIVE_LAG, STATIC_LAG = lag("active"), lag("on")

@@ -1,10 +1,10 @@
 """The needs for gateways and subnets after a change (docs/reference/needs.md, "Addresses")."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
-from multicast_harness._internal.changes.needs.end_state.subnets import Subnets
 
+from _mcast_site.changes.needs.end_state.gateways import Gateways
+from _mcast_site.changes.needs.end_state.results import end_state_needs
+from _mcast_site.changes.needs.end_state.subnets import Subnets
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

@@ -4,10 +4,10 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.start_state.unread_addresses import UnreadAddress
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.start_state.unread_addresses import UnreadAddress
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import UDP, multicast, with_setting, without

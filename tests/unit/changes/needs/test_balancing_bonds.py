@@ -1,9 +1,9 @@
 """A balance-tlb or balance-alb bond also uses a member that no longer reaches the other nodes."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.balancing_bonds import balancing_assumptions
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import split_bond

@@ -1,10 +1,10 @@
 """Unknown ports, their alternatives and the questions about them (docs/reference/cabling.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.cablings.doubts import Evaluation, find_cabling_doubt
-from multicast_harness._internal.changes.needs.cablings.open_links import OpenLinks
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
 
+from _mcast_site.changes.needs.cablings.doubts import Evaluation, find_cabling_doubt
+from _mcast_site.changes.needs.cablings.open_links import OpenLinks
+from _mcast_site.changes.needs.cablings.search import Cablings
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

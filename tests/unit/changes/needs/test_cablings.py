@@ -3,12 +3,12 @@
 import shutil
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check.needs_check import CablingQuestion
-from multicast_harness._internal.changes.needs.cablings import doubts
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast_site.changes.change_check.needs_check import CablingQuestion
+from _mcast_site.changes.needs.cablings import doubts
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.ingest.load import load_site
+from multicast_harness import check_change, rehearse
 from support.sites.editing import replace_descriptions
 from support.sites.layouts import LAYOUTS
 

@@ -1,15 +1,10 @@
 """The cards that a change renames, and the references to their names."""
 
 import pytest
-from multicast_harness._internal.changes.needs.card_names import (
-    lines_naming,
-    orphaned_cards,
-    renamed_cards,
-    with_card_names,
-)
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.attachments import FrameTracer
 
+from _mcast_site.changes.needs.card_names import lines_naming, orphaned_cards, renamed_cards, with_card_names
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.attachments import FrameTracer
 from support.tables import row
 
 

@@ -1,9 +1,10 @@
 """The version of corosync that runs each file, its defaults, and the settings that it keeps at a reload."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs import reloading
-from multicast_harness._internal.changes.needs.cluster_versions import (
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs import reloading
+from _mcast_site.changes.needs.cluster_versions import (
     NoClusterError,
     has_redundant_ring,
     installed_version,
@@ -11,7 +12,6 @@ from multicast_harness._internal.changes.needs.cluster_versions import (
     version_assumptions,
     version_errors,
 )
-
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import (
@@ -22,14 +22,7 @@ from tests.unit.changes.needs.site_parts import (
     corosync_banner,
     hosts_file,
 )
-from tests.unit.changes.needs.three_nodes import (
-    SECOND_LINK,
-    combined,
-    interfaces,
-    quorum,
-    totem,
-    transport,
-)
+from tests.unit.changes.needs.three_nodes import SECOND_LINK, combined, interfaces, quorum, totem, transport
 
 ONLY_COROSYNC = combined(NO_SWITCH, NO_NODE_FILES)
 UDPU, CMAN = transport("udpu"), cluster_conf()

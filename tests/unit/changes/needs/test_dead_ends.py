@@ -1,10 +1,10 @@
 """The explanation of a missing path names the port at which the path ends (docs/reference/needs.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.dead_ends import describe_failed_detour, describe_missing_link
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
-from multicast_harness._internal.site.link_rules import Segment
 
+from _mcast.config.link_rules import Segment
+from _mcast_site.changes.needs.dead_ends import describe_failed_detour, describe_missing_link
+from _mcast_site.ingest.site_network.wiring import STAND_IN
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import (

@@ -1,14 +1,14 @@
 """The assumptions about leases, network tools and filters under which the nodes work after a change."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.host_behaviour import (
+
+from _mcast_site.changes.needs.end_state.host_behaviour import (
     reload_assumptions,
     tolerated_mtu_races,
     tool_assumptions,
 )
-from multicast_harness._internal.changes.needs.end_state.leases import default_slaac_limits, lease_limits
-from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
-
+from _mcast_site.changes.needs.end_state.leases import default_slaac_limits, lease_limits
+from _mcast_site.changes.needs.end_state.limits import limit_assumptions
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import keepalived_conf, vrrp_instance

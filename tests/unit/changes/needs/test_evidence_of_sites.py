@@ -1,7 +1,8 @@
 """The health and the interfaces that the archives and the pasted output of a site show."""
 
 import pytest
-from multicast_harness._internal.changes.needs.evidence import (
+
+from _mcast_site.changes.needs.evidence import (
     current_card_names,
     drifted_hosts,
     has_settled_hooks,
@@ -9,7 +10,6 @@ from multicast_harness._internal.changes.needs.evidence import (
     listing_of,
     read_evidence,
 )
-
 from support.sites.collected_sites import DOWN, quorum_status
 from support.sites.editing import append, write
 from support.tables import row

@@ -3,11 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs import multicast as simulation
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import HarnessError
 
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import HarnessError
+from _mcast_site.changes.needs import multicast as simulation
+from _mcast_site.changes.needs.multicast import MulticastDelivery
 from tests.unit.changes.needs.multicast_sites import QUERIER, UDP, multicast
 from tests.unit.changes.needs.three_nodes import BROKEN, N3_ON_SECOND_SWITCH, UNKNOWN
 

@@ -4,13 +4,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
-from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
-from multicast_harness._internal.changes.needs.filters.access_lists import list_denials
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
 
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.end_state.gateways import Gateways
+from _mcast_site.changes.needs.end_state.results import subnet_routes
+from _mcast_site.changes.needs.filters.access_lists import list_denials
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

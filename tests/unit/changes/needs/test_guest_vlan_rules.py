@@ -1,8 +1,8 @@
 """The need for the VLANs of the guests (docs/reference/needs.md, "Guests and storage")."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import GuestVlans
 
+from _mcast_site.changes.needs.end_state.guest_vlans import GuestVlans
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

@@ -3,7 +3,12 @@
 from itertools import pairwise
 
 import pytest
-from multicast_harness._internal.changes.needs.delivery_check import (
+
+from _mcast.engine.runner.predict import predict
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.testing.trial import trial_scenario
+from _mcast_site.changes.needs.delivery_check import (
     HOUR_S,
     RESTART_S,
     DeliveryLoss,
@@ -13,13 +18,8 @@ from multicast_harness._internal.changes.needs.delivery_check import (
     one_hour_scenario,
     restarts,
 )
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
-from multicast_harness._internal.ingest.draft.text import network_text
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.testing.trial import trial_scenario
-
+from _mcast_site.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
+from _mcast_site.ingest.draft.text import network_text
 from support.tables import row
 
 BOTH_DIRECTIONS = {("n1", "n2"), ("n2", "n1")}

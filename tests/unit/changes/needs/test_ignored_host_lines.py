@@ -3,11 +3,11 @@
 from ipaddress import ip_network
 
 import pytest
-from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLines, stanza_of
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS
-from multicast_harness._internal.ingest.configs.read import read
 
+from _mcast_site.changes.needs.ignored_lines import IgnoredLines, stanza_of
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS
+from _mcast_site.ingest.configs.read import read
 from support.sites.editing import append, sub, write
 from support.sites.recorded_interfaces import RULES
 from support.tables import row

@@ -1,8 +1,8 @@
 """The lines that the model ignores, and the traffic that each may affect (docs/reference/needs.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLines
 
+from _mcast_site.changes.needs.ignored_lines import IgnoredLines
 from support.sites.editing import append
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import add_to_card, add_to_port, bond, combined, interfaces, lag

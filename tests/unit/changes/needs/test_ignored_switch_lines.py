@@ -1,17 +1,13 @@
 """The lines of a switch that the model ignores, and their scopes (docs/reference/needs.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLines
-from multicast_harness._internal.changes.needs.versions import resolve_versions
 
+from _mcast_site.changes.needs.ignored_lines import IgnoredLines
+from _mcast_site.changes.needs.versions import resolve_versions
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import state_of
-from tests.unit.changes.needs.three_nodes import (
-    N3_ON_SECOND_SWITCH,
-    add_to_port,
-    remove,
-)
+from tests.unit.changes.needs.three_nodes import N3_ON_SECOND_SWITCH, add_to_port, remove
 
 
 def lines_by_text(site, name: str = "sw") -> dict[str, list]:

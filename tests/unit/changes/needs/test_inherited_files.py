@@ -3,18 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.changes.needs.service_files import (
-    CEPH_CONF,
-    KEEPALIVED_CONF,
-    owners_of,
-    read_service_files,
-)
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.site_options import SiteOptions
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ArgumentError
+from _mcast_site.changes.needs.flows import parse_named_flow
+from _mcast_site.changes.needs.service_files import CEPH_CONF, KEEPALIVED_CONF, owners_of, read_service_files
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.site_options import SiteOptions
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import (

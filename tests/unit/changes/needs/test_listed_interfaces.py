@@ -3,7 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.running_state import (
+
+from _mcast_site.changes.needs.running_state import (
     cards_without_carrier,
     failed_profiles,
     hosts_that_regain_carrier,
@@ -12,10 +13,9 @@ from multicast_harness._internal.changes.needs.running_state import (
     unusable_interfaces,
     with_listed_interfaces,
 )
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.ingest.site_network.wiring import Card
-
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.facts.hosts import Interface
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.collected_sites import DOWN, NO_CARRIER, WORKING
 from support.sites.editing import append, sub, write
 from support.tables import row

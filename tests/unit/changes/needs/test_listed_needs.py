@@ -4,11 +4,11 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import Need, knet_port, list_needs, multicast_group
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.net.protocols.totem.group import group_of
 
+from _mcast.net.protocols.totem.group import group_of
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import Need, knet_port, list_needs, multicast_group
+from _mcast_site.changes.needs.flows import parse_named_flow
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import (

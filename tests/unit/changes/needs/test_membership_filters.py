@@ -3,8 +3,8 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.membership_filters import membership_filter
 
+from _mcast_site.changes.needs.membership_filters import membership_filter
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import IPV6, UDP, bridged, drops_queries, multicast

@@ -1,8 +1,8 @@
 """A gateway outside the input may move to a port that a change adds to its VLAN."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
 
+from _mcast_site.changes.needs.end_state.gateways import Gateways
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

@@ -4,9 +4,9 @@ The profile of the Catalyst assumes that it floods a group without members until
 """
 
 import pytest
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.engine.runner.sensitivity import unknown_of
 
+from _mcast.engine.runner.sensitivity import unknown_of
+from _mcast_site.changes.needs.multicast import MulticastDelivery
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import QUERIER, UDP, drops_queries, multicast

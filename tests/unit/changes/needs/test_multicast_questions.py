@@ -8,14 +8,14 @@ from ipaddress import IPv4Address
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs import multicast
-from multicast_harness._internal.changes.needs.cablings import fault_conditions, snooping, stated_multicast
-from multicast_harness._internal.changes.needs.membership_filters import membership_filter
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery, _Delivery
-from multicast_harness._internal.site.changes import NO_CONDITIONS, UnknownNetwork
-from multicast_harness._internal.site_options import MULTICAST_LOST, MULTICAST_WORKS
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs import multicast
+from _mcast_site.changes.needs.cablings import fault_conditions, snooping, stated_multicast
+from _mcast_site.changes.needs.membership_filters import membership_filter
+from _mcast_site.changes.needs.multicast import MulticastDelivery, _Delivery
+from _mcast_site.model.changes import NO_CONDITIONS, UnknownNetwork
+from _mcast_site.site_options import MULTICAST_LOST, MULTICAST_WORKS
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import pattern

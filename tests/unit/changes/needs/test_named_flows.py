@@ -3,11 +3,11 @@
 from ipaddress import ip_network
 
 import pytest
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
-from multicast_harness._internal.scenario.values import LARGEST_MTU, SMALLEST_MTU
 
+from _mcast.errors import ArgumentError
+from _mcast.net.protocols.firewall.packet import TCP, UDP
+from _mcast.scenario.values import LARGEST_MTU, SMALLEST_MTU
+from _mcast_site.changes.needs.flows import parse_named_flow
 from support.tables import row
 
 

@@ -1,10 +1,10 @@
 """When a need counts as an outage, and as worse than before (docs/reference/needs.md, "States")."""
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import NeedResult, severity
-from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome
-from multicast_harness._internal.changes.needs.end_state.results import _Requirements
 
+from _mcast_site.changes.needs.assessment import NeedResult, severity
+from _mcast_site.changes.needs.delivery import ConnectionOutcome
+from _mcast_site.changes.needs.end_state.results import _Requirements
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import BROKEN, DEGRADED, HEALTHY, UNKNOWN
 

@@ -4,24 +4,17 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import Need
-from multicast_harness._internal.changes.needs.crossings import ProvenPaths, TrafficAspect, traced_routes
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.ingest.site_network.wiring import Cable, Card
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
 
+from _mcast.net.protocols.firewall.packet import UDP, VRRP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import Need
+from _mcast_site.changes.needs.crossings import ProvenPaths, TrafficAspect, traced_routes
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.ingest.site_network.wiring import Cable, Card
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import FIRST_CARD, MLAG_PAIR, SECOND_CARD, TRUNK, with_cables
-from tests.unit.changes.needs.three_nodes import (
-    add_to_port,
-    bond,
-    interfaces,
-    lag,
-    set_port,
-    tagged,
-)
+from tests.unit.changes.needs.three_nodes import add_to_port, bond, interfaces, lag, set_port, tagged
 
 SSH = Connection(sender="n1", receiver="n3", destination=IPv4Address("10.0.10.13"), port=22)
 DATAGRAM = replace(SSH, protocol=UDP)

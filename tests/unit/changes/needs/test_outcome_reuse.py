@@ -4,12 +4,12 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.state import ForeignAddress
-from multicast_harness._internal.changes.needs.switching import Outage
-from multicast_harness._internal.ingest.site_network.wiring import Card
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.state import ForeignAddress
+from _mcast_site.changes.needs.switching import Outage
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import with_setting

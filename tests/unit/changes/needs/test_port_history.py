@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.cablings.open_links import OpenLinks
-from multicast_harness._internal.changes.needs.cablings.port_history import PortHistory
 
+from _mcast_site.changes.needs.cablings.open_links import OpenLinks
+from _mcast_site.changes.needs.cablings.port_history import PortHistory
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs import predicted_health
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.site.changes import FaultConditions
 
+from _mcast_site.changes.needs import predicted_health
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.model.changes import FaultConditions
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import pattern

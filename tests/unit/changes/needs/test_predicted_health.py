@@ -4,14 +4,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs import predicted_health
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.start_state import start_comparison
-from multicast_harness._internal.changes.needs.start_state.intermittent_faults import momentary_properties
-from multicast_harness._internal.health.comparison import PROGRESS
-from multicast_harness._internal.site.changes import FaultConditions
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs import predicted_health
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.start_state import start_comparison
+from _mcast_site.changes.needs.start_state.intermittent_faults import momentary_properties
+from _mcast_site.health.comparison import PROGRESS
+from _mcast_site.model.changes import FaultConditions
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import evidence, format_properties, names, pattern

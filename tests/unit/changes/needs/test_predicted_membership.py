@@ -6,11 +6,11 @@ The expected values follow votequorum(5), corosync.conf(5) and docs/reference/fe
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome
-from multicast_harness._internal.changes.needs.membership import derive_membership, incompatibility
-from multicast_harness._internal.ingest.ha_status import HaStatus
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import ConnectionOutcome
+from _mcast_site.changes.needs.membership import derive_membership, incompatibility
+from _mcast_site.ingest.ha_status import HaStatus
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import names

@@ -1,8 +1,8 @@
 """The hints about a querier that is in another VLAN, or behind a trunk to an unknown device."""
 
 import pytest
-from multicast_harness._internal.changes.needs import unknown_queriers
 
+from _mcast_site.changes.needs import unknown_queriers
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import UDP, UPLINK, bridged, own_addresses, querier_in

@@ -1,12 +1,8 @@
 """The daemons, the copies of corosync.conf and the absent nodes that the archives of a site show."""
 
 import pytest
-from multicast_harness._internal.changes.needs.running_state import (
-    with_absent_nodes,
-    with_daemons,
-    with_observed_quorum,
-)
 
+from _mcast_site.changes.needs.running_state import with_absent_nodes, with_daemons, with_observed_quorum
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import (
     STOPPED,

@@ -4,13 +4,13 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.changes.needs import lost_multicast, running_state
-from multicast_harness._internal.changes.needs.cablings import fault_conditions
-from multicast_harness._internal.changes.needs.start_state.cluster_keys import ClusterKeys
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
-from multicast_harness._internal.site_options import MULTICAST_LOST, MULTICAST_WORKS
 
+from _mcast_site.changes.needs import lost_multicast, running_state
+from _mcast_site.changes.needs.cablings import fault_conditions
+from _mcast_site.changes.needs.start_state.cluster_keys import ClusterKeys
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery
+from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
+from _mcast_site.site_options import MULTICAST_LOST, MULTICAST_WORKS
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import evidence, names, neighbour, pattern

@@ -1,10 +1,10 @@
 """The evidence and the conditions under which the network is taken to drop only multicast."""
 
 import pytest
-from multicast_harness._internal.changes.needs import lost_multicast
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.site.changes import FaultConditions, UnknownNetwork
 
+from _mcast_site.changes.needs import lost_multicast
+from _mcast_site.diagnosis.topics.hosts.link_directions import Delivery
+from _mcast_site.model.changes import FaultConditions, UnknownNetwork
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import evidence, neighbour

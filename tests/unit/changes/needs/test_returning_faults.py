@@ -4,11 +4,11 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.changes.needs.hooks.returning_faults import returning_faults
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
-from multicast_harness._internal.site.host_files import HostFile
 
+from _mcast_site.changes.needs.hooks.returning_faults import returning_faults
+from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS
+from _mcast_site.ingest.live_commands import LIVE_NETWORK, parse_live_commands
+from _mcast_site.model.host_files import HostFile
 from support.tables import row
 
 INTERFACES = "/etc/network/interfaces"

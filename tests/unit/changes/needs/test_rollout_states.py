@@ -4,17 +4,17 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs import reloading
-from multicast_harness._internal.changes.needs.access import nodes_without_ssh
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
-from multicast_harness._internal.changes.needs.crossings import ProvenPaths
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.state import is_same_config, link_addresses
-from multicast_harness._internal.changes.needs.switching import Outage
-from multicast_harness._internal.ingest.site_network.wiring import Card
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs import reloading
+from _mcast_site.changes.needs.access import nodes_without_ssh
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.balancing_bonds import balancing_assumptions
+from _mcast_site.changes.needs.crossings import ProvenPaths
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.state import is_same_config, link_addresses
+from _mcast_site.changes.needs.switching import Outage
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

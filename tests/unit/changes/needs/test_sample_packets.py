@@ -4,18 +4,18 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT, Connection, Health
-from multicast_harness._internal.changes.needs.packet_sizes import MtuLimit, size_outcome
-from multicast_harness._internal.changes.needs.packets import (
+
+from _mcast.net.protocols.firewall.packet import UDP, VRRP, ConntrackState
+from _mcast_site.changes.needs.delivery import CLIENT_PORT, Connection, Health
+from _mcast_site.changes.needs.packet_sizes import MtuLimit, size_outcome
+from _mcast_site.changes.needs.packets import (
     denies_addresses,
     denies_packet,
     describe_packet,
     first_packet,
     reply_to,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP, ConntrackState
-from multicast_harness._internal.site.devices import AclEntry
-
+from _mcast_site.model.devices import AclEntry
 from support.tables import row
 
 HEALTHY, DEGRADED, UNKNOWN, BROKEN = Health

@@ -7,11 +7,11 @@ members, and sends no reports to a neighbouring switch.
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card
-from multicast_harness._internal.site.changes import FaultConditions, UnknownNetwork
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.multicast import MulticastDelivery
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card
+from _mcast_site.model.changes import FaultConditions, UnknownNetwork
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import (

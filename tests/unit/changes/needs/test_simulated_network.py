@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.multicast_network import describe_network
 
+from _mcast_site.changes.needs.multicast_network import describe_network
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import IPV6, UDP, bridged, own_addresses

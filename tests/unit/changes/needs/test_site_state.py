@@ -4,16 +4,12 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.access import nodes_without_ssh
-from multicast_harness._internal.changes.needs.state import (
-    ForeignAddress,
-    is_same_config,
-    link_addresses,
-)
-from multicast_harness._internal.ingest.ha_status import HaStatus
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet
 
+from _mcast.net.protocols.firewall.packet import TCP, Direction, Packet
+from _mcast_site.changes.needs.access import nodes_without_ssh
+from _mcast_site.changes.needs.state import ForeignAddress, is_same_config, link_addresses
+from _mcast_site.ingest.ha_status import HaStatus
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import (

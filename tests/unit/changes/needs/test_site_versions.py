@@ -1,19 +1,19 @@
 """The corosync version, the nodes and the guesses that the files of a site imply, and the user's flows."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.cluster_versions import (
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ArgumentError
+from _mcast_site.changes.needs.cluster_versions import (
     NoClusterError,
     may_keep_version,
     resolve_clusters,
     version_errors,
 )
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.changes.needs.hooks.returning_faults import returning_faults
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.errors import ArgumentError
-
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.flows import parse_named_flow
+from _mcast_site.changes.needs.hooks.returning_faults import returning_faults
+from _mcast_site.changes.needs.versions import resolve_versions
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

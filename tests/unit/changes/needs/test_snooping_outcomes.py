@@ -8,13 +8,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs import multicast
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.delivery_check import DeliveryLoss
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery, _Delivery
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs import multicast
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.delivery_check import DeliveryLoss
+from _mcast_site.changes.needs.multicast import MulticastDelivery, _Delivery
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

@@ -3,12 +3,12 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.changes.needs.outside_hosts import ROUTER
-from multicast_harness._internal.ingest.site_network.wiring import Card
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.flows import parse_named_flow
+from _mcast_site.changes.needs.outside_hosts import ROUTER
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import (

@@ -3,8 +3,9 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.packet_sizes import MtuLimit, size_outcome
+
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.changes.needs.packet_sizes import MtuLimit, size_outcome
 
 HEALTHY, DEGRADED, UNKNOWN, BROKEN = Health
 STAND_IN = MtuLimit(1500, "eth0 of n3", stand_in="n3")

@@ -4,10 +4,10 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.switching import Outage, Switching
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable
-from multicast_harness._internal.site.link_rules import Segment
 
+from _mcast.config.link_rules import Segment
+from _mcast_site.changes.needs.switching import Outage, Switching
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import (

@@ -1,10 +1,10 @@
 """The forwarding state of the switches."""
 
 import pytest
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.site_network.wiring import Card
 
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.site_network.wiring import Card
 from support.changes.address_edits.site import healthy_site
 from support.sites.editing import Files
 

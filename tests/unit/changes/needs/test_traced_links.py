@@ -4,11 +4,11 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
-from multicast_harness._internal.ingest.site_network.wiring import Cable, Card
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.hops import HostHop, PortHop
+from _mcast_site.ingest.site_network.wiring import Cable, Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import denying

@@ -4,13 +4,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import list_needs
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.changes.needs.hops import HostHop
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, VRRP
 
+from _mcast.net.protocols.firewall.packet import TCP, UDP, VRRP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import list_needs
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.flows import parse_named_flow
+from _mcast_site.changes.needs.hops import HostHop
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

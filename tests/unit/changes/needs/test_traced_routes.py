@@ -4,13 +4,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
-from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
-from multicast_harness._internal.site.scripts.kernel_commands import parse_kernel_command
 
+from _mcast.net.protocols.firewall.packet import TCP, UDP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.hops import HostHop, PortHop
+from _mcast_site.ingest.site_network.hosts import RecordedFault, RecordedState
+from _mcast_site.model.scripts.kernel_commands import parse_kernel_command
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

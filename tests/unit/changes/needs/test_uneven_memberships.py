@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.membership import derive_membership, incompatibility
-from multicast_harness._internal.site.cluster import Program
 
+from _mcast.config.cluster import Program
+from _mcast_site.changes.needs.membership import derive_membership, incompatibility
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import names

@@ -6,8 +6,8 @@ A link with an unresolved name counts as working. A link that the addresses rule
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
 
+from _mcast_site.changes.needs.assessment import Assessment
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import names

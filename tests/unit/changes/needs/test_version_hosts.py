@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.site_parts import (

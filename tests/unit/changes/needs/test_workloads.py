@@ -1,16 +1,11 @@
 """The traffic with which a change is simulated. The ports and sizes follow corosync.conf(5)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.workload import (
-    IPV6_WORKLOAD,
-    Workload,
-    unicast_transport,
-    workload_of,
-)
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Cast
-from multicast_harness._internal.testing.trial import trial_scenario
 
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Cast
+from _mcast.testing.trial import trial_scenario
+from _mcast_site.changes.needs.workload import IPV6_WORKLOAD, Workload, unicast_transport, workload_of
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import IPV6, UDP

@@ -9,12 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import Versions, resolve_versions
-from multicast_harness._internal.ingest.load import Site, load_site
-
+from _mcast_site.changes.needs.assessment import Assessment, NeedResult
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.versions import Versions, resolve_versions
+from _mcast_site.ingest.load import Site, load_site
 from support.sites.editing import Edit, Files, append, sub, write
 
 HEALTHY, DEGRADED, UNKNOWN, BROKEN = Health

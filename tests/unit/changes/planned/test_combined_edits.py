@@ -1,12 +1,13 @@
 """The parts of a fix are combined without overwriting each other."""
 
 import pytest
-from multicast_harness._internal.case.proposals import group_by_nodes
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.emit.port_recovery import enable_commands, recovery_commands
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import FilePatch, Hunk, SiteChange
-from multicast_harness._internal.site.ufw_files import listing_after_reload
+
+from _mcast_site.case.proposals import group_by_nodes
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.emit.port_recovery import enable_commands, recovery_commands
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, Hunk, SiteChange
+from _mcast_site.model.ufw_files import listing_after_reload
 
 INTERFACES = "auto eth0\niface eth0 inet static\n address 10.0.0.1/24\n"
 RULES = "*filter\n:ufw-before-input - [0:0]\n-A ufw-before-input -i lo -j ACCEPT\nCOMMIT\n"

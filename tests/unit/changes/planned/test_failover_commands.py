@@ -1,9 +1,10 @@
 """Portfast and the fast LACP rate can be applied to the configurations of several platforms."""
 
 import pytest
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import SettingKey, SiteChange, SwitchCommands
+
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import SettingKey, SiteChange, SwitchCommands
 
 NXOS = """\
 version 9.3(10) Bios:version 05.45

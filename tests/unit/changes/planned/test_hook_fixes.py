@@ -1,14 +1,14 @@
 """A fix edits the hook that would restore its fault at the next boot."""
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
+import multicast_harness as mcast
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.changes.planned.folder import planned_site
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, HostCommands, SiteChange
+from _mcast_site.rollouts.procedures.prediction import predict_instructions
 from support.sites.collected_sites import INTERFACES, interfaces_file, write_fix, write_site
 
 FILE = "auto eno1\niface eno1 inet static\n address 10.0.0.3/24\n"

@@ -3,12 +3,13 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile, find_syntax_error
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.secrets import redact_file
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, ManualEdit, SiteChange, SiteEdit
-from multicast_harness._internal.site.patches import apply_hunks, find_hunks, format_patch, parse_patch
+
+from _mcast.secrets import redact_file
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.configs.linux.firewalld_files import ConfigFile, find_syntax_error
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, HostCommands, ManualEdit, SiteChange, SiteEdit
+from _mcast_site.model.patches import apply_hunks, find_hunks, format_patch, parse_patch
 
 INTERFACES = """auto eno1
 iface eno1 inet manual

@@ -1,13 +1,13 @@
 """A fault that only the running state has gets a fix that consists of commands."""
 
 import pytest
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.folder import planned_site, with_loaded_edits
-from multicast_harness._internal.ingest.host_files import find_host_files
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.changes.planned.folder import planned_site, with_loaded_edits
+from _mcast_site.ingest.host_files import find_host_files
+from _mcast_site.ingest.live_commands import LIVE_NETWORK
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, HostCommands, SiteChange
 from support.sites.collected_sites import INTERFACES, write_site
 from support.sites.recorded_interfaces import RULES, link
 

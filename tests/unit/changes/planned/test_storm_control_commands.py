@@ -1,8 +1,8 @@
 """The commands of a fix remove a storm control limit of 0."""
 
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.changes import SettingKey, SiteChange, SwitchCommands
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import SettingKey, SiteChange, SwitchCommands
 
 PORT = "GigabitEthernet1/0/4"
 SWITCH = f"""\

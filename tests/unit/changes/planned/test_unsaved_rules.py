@@ -1,17 +1,17 @@
 """A fix keeps the running firewall rules that the collected rule file lacks."""
 
-import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.edited_archives import discarded_rules, saves_live_rules
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
+import multicast_harness as mcast
+from _mcast_site.case.site_needs import SiteNeeds
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.changes.planned.folder import planned_site
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.edited_archives import discarded_rules, saves_live_rules
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import FilePatch, HostCommands, SiteChange
+from _mcast_site.rollouts.procedures.prediction import predict_instructions
 from support.sites.collected_sites import INTERFACES, interfaces_file, write_fix, write_site
 
 RULES_V4, NFT_FILE = "/etc/iptables/rules.v4", "/etc/nftables.conf"

@@ -7,6 +7,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+
+from _mcast import cli
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.changes.planned.apply import apply_change
+from _mcast_site.ingest.load import load_site
+from _mcast_site.model.changes import CommandStatus, HostCommands, SettingKey, SiteChange, SwitchCommands
+from _mcast_site.rollouts.procedures.recorded_state import with_recorded_state
 from multicast_harness import (
     HarnessError,
     UnwritableFixError,
@@ -15,19 +23,6 @@ from multicast_harness import (
     find_fix,
     load_scenario,
     write_fix,
-)
-from multicast_harness._internal import cli
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
-from multicast_harness._internal.site.changes import (
-    CommandStatus,
-    HostCommands,
-    SettingKey,
-    SiteChange,
-    SwitchCommands,
 )
 
 pytestmark = pytest.mark.slow

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness import check_change
-from multicast_harness._internal.cli.configs.check_change import command
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.ingest.bundles import InputFileError
 
+from _mcast.errors import ArgumentError, ExitCode
+from _mcast_site.cli.configs.check_change import command
+from _mcast_site.ingest.bundles import InputFileError
+from multicast_harness import check_change
 from support.sites.switch_effect_sites import catalyst, write_site
 
 PORT = "interface GigabitEthernet1/0/{0}\n description ash{0}\n switchport access vlan 44\n"

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+
 from multicast_harness import check_change
 
 IOS = """\

@@ -1,7 +1,8 @@
 """A sentence that names a port or a VLAN counts as a request, unless it is known to be something else."""
 
 import pytest
-from multicast_harness._internal.ingest.tickets.markup import instruction_objects
+
+from _mcast_site.ingest.tickets.markup import instruction_objects
 
 
 @pytest.mark.parametrize(

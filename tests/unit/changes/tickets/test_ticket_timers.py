@@ -1,8 +1,9 @@
 """A timer that undoes a change prevents a pass, unless the ticket stops it."""
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 JUNOS = """\
 set system host-name sw1

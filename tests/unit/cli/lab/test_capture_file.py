@@ -6,8 +6,9 @@ import os
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.control import client, local_exec
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.engine.control import client, local_exec
+from _mcast.errors import ExitCode
 
 HEADER = bytes.fromhex("d4c3b2a1") + bytes(20)
 OLD = HEADER + b"old frame"

@@ -5,9 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast import cli
+from _mcast.errors import ExitCode
 from support.sites.sosreports import RULES, write_sosreport
 
 

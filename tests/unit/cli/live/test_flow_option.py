@@ -5,10 +5,10 @@ import re
 import struct
 
 import pytest
-from multicast_harness import diagnose_case
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast import cli
+from _mcast.errors import ExitCode
+from multicast_harness import diagnose_case
 from support.sites.sosreports import STATUS, write_sosreport
 
 RULES = """root@rx:~# iptables -S

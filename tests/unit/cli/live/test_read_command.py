@@ -6,8 +6,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 SAMPLES = Path(__file__).parents[2] / "ingest" / "outputs" / "samples"
 
@@ -50,7 +51,7 @@ def test_missing_file_is_rejected(capsys):
 
 
 def test_oversized_input_is_rejected(tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr("multicast_harness._internal.ingest.file_parser.MAX_OUTPUT_BYTES", 1000)
+    monkeypatch.setattr("_mcast_site.ingest.file_parser.MAX_OUTPUT_BYTES", 1000)
     file = tmp_path / "n1.txt"
     file.write_text("x" * 1001, encoding="utf-8")
     assert execute(["read", str(file)]) is ExitCode.BAD_INPUT

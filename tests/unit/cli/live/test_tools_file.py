@@ -6,9 +6,10 @@ import subprocess
 import sys
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.probes.__main__ import TOOLS
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.probes.__main__ import TOOLS
 
 pytestmark = pytest.mark.xdist_group("one file with the tools")
 

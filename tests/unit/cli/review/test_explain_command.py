@@ -3,8 +3,9 @@
 import json
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 FILE = """\
 scenario: A cluster without a querier

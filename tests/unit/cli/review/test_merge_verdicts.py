@@ -8,7 +8,8 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 
 @pytest.fixture

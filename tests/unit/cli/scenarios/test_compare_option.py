@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

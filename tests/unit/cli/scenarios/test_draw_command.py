@@ -7,7 +7,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 TOPOLOGIES = Path(__file__).parents[4] / "topologies"
 MARKUP = """<script>alert("1")</script> ]]> & 'all'"""

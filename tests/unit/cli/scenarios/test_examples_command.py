@@ -4,12 +4,13 @@ import json
 from pathlib import Path
 
 import pytest
+
+from _mcast.cli.scenarios import examples
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build_all
+from _mcast.scenario.faults import read_catalogue
+from _mcast.scenario.loader import files
 from multicast_harness import shipped
-from multicast_harness._internal.cli.scenarios import examples
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.faults import read_catalogue
-from multicast_harness._internal.scenario.loader import files
 
 BUNDLED = shipped.folder("scenarios")
 ENTRIES = read_catalogue(BUNDLED)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 
 def test_page_lists_every_executed_scenario(scenario, mcast, tmp_path):

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from multicast_harness._internal.cli.scenarios import examples
+from _mcast.cli.scenarios import examples
 
 
 def test_next_command_of_each_example_names_copied_files(mcast, tmp_path, monkeypatch):

@@ -4,9 +4,10 @@ from pathlib import Path
 
 import click
 import pytest
-from multicast_harness._internal.cli.shared.selection import resolve_captures
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.cli.shared.selection import resolve_captures
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: Two switches with a trunk

@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.engine.batch import processes
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.engine.batch import processes
+from _mcast.engine.runner import backends
+from _mcast.errors import ExitCode
 from support.fakes import fake_lab
 
 Mcast = Callable[..., Any]

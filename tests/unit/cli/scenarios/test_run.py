@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.engine.runner.pool import Pool
+from _mcast.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

@@ -12,8 +12,8 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
 from support import REPOSITORY
 
 FAKE = ("run", "--backend", "fake", "--folder", "runs")
@@ -136,7 +136,7 @@ def test_killed_shard_retains_completed_results(mcast, scenario):
     scenario("a", "fine", "slow", speed=1)
     code = (
         f"import sys; sys.path.insert(0, {str(REPOSITORY)!r}); from support.fakes import fake_lab; "
-        "from multicast_harness._internal import cli; fake_lab.register(); cli.main()"
+        "from _mcast import cli; fake_lab.register(); cli.main()"
     )
     record = Path("runs/shard-1-of-1/shard.jsonl")
     with subprocess.Popen([sys.executable, "-c", code, *FAKE, ".", "--shard", "1/1"]) as machine:

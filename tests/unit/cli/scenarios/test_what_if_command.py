@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.cli.scenarios import what_if
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli.scenarios import what_if
+from _mcast.errors import ExitCode
 
 Mcast = Callable[..., Any]
 

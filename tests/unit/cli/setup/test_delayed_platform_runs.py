@@ -3,8 +3,9 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.cli.setup import platforms
-from multicast_harness._internal.engine.runner.outcome import Outcome
+
+from _mcast.cli.setup import platforms
+from _mcast.engine.runner.outcome import Outcome
 
 DELAY = "this host had scheduling delays of up to 0.2 s"
 

@@ -5,8 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
 
 
 @pytest.mark.skipif(not shutil.which("mnexec"), reason="Mininet is missing; fix: apt-get install mininet")

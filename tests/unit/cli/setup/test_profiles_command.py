@@ -6,10 +6,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario import profiles
+
+from _mcast.errors import ExitCode
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build_all
+from _mcast.scenario import profiles
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

@@ -7,9 +7,10 @@ import sys
 import threading
 
 import pytest
-from multicast_harness._internal.cli.shared import heartbeat, progress
-from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
-from multicast_harness._internal.engine.child_process import call_in_child
+
+from _mcast.cli.shared import heartbeat, progress
+from _mcast.cli.shared.heartbeat import HEARTBEAT
+from _mcast.engine.child_process import call_in_child
 
 LIMIT_S = 30
 

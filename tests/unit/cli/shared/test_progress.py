@@ -3,10 +3,11 @@ from __future__ import annotations
 import io
 
 import pytest
-from multicast_harness._internal.cli.shared import progress
-from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.engine.runner.events import PhaseEntered, Progress
+
+from _mcast.cli.shared import progress
+from _mcast.cli.shared.heartbeat import HEARTBEAT
+from _mcast.cli.shared.progress import ProgressLine
+from _mcast.engine.runner.events import PhaseEntered, Progress
 
 
 @pytest.fixture

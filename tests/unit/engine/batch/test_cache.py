@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.caches import folder as folder_of
-from multicast_harness._internal.engine.batch import cache
-from multicast_harness._internal.engine.batch.cache import Cache
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.testing.what_if.answer import answers
+
+from _mcast.caches import folder as folder_of
+from _mcast.engine.batch import cache
+from _mcast.engine.batch.cache import Cache
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.runner.predict import predict
+from _mcast.testing.what_if.answer import answers
 
 AXES = ("seed=1..6", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
 PREDICTED = 12
@@ -31,7 +32,7 @@ def answered(ask, monkeypatch):
     def run(folder):
         asked = []
         monkeypatch.setattr(
-            "multicast_harness._internal.engine.runner.predict.predict",
+            "_mcast.engine.runner.predict.predict",
             lambda plan, **_: asked.append(plan) or predict(plan),
         )
         return list(answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder)))), len(asked)

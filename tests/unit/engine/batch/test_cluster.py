@@ -11,17 +11,17 @@ from pathlib import Path
 import distributed
 import pytest
 from distributed import Client
-from multicast_harness import __version__
-from multicast_harness._internal import cli
-from multicast_harness._internal.engine.batch import cache
-from multicast_harness._internal.engine.batch import dask_cluster as module
-from multicast_harness._internal.engine.batch.cache import Cache
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.batch.dask_cluster import Cluster
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.testing.what_if.answer import answers
 
+from _mcast import cli
+from _mcast.engine.batch import cache
+from _mcast.engine.batch import dask_cluster as module
+from _mcast.engine.batch.cache import Cache
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.batch.dask_cluster import Cluster
+from _mcast.errors import HostError
+from _mcast.plan.build import build
+from _mcast.testing.what_if.answer import answers
+from multicast_harness import __version__
 from support.processes.dask_cluster import dask_cluster
 
 pytestmark = pytest.mark.xdist_group("a Dask cluster")

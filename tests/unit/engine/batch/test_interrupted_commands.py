@@ -7,18 +7,19 @@ import subprocess
 import sys
 
 import pytest
-from multicast_harness._internal.errors import ExitCode
+
+from _mcast.errors import ExitCode
 
 KEEPS_ALL = """\
 from multicast_harness import cli
-from multicast_harness._internal.engine.batch import cache, processes
+from _mcast.engine.batch import cache, processes
 cache.CACHE_AFTER_S = 0
 processes.PARALLEL_AFTER_S = 0
 cli.main()
 """
 INTERRUPT_AFTER_FOUR = """\
 import signal
-from multicast_harness._internal.engine.batch.cache import Cache
+from _mcast.engine.batch.cache import Cache
 def store_and_interrupt(cache, answer, store=Cache.store):
     store(cache, answer)
     if len(list(cache.folder.iterdir())) == 4:

@@ -1,7 +1,8 @@
 """The digest that invalidates cached predictions when the harness changes."""
 
 import pytest
-from multicast_harness._internal.engine.batch.identity import source_digest
+
+from _mcast.engine.batch.identity import source_digest
 
 
 @pytest.mark.parametrize(

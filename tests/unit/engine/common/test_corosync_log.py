@@ -6,30 +6,9 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.engine.common.corosync_config import configuration
-from multicast_harness._internal.engine.common.corosync_log import (
-    CorosyncLines,
-    LinkLogged,
-    MtuLogged,
-    RingLogged,
-    StartFailed,
-)
-from multicast_harness._internal.engine.common.probe_programs import programs_of
-from multicast_harness._internal.engine.common.probe_records import ToolRecords
-from multicast_harness._internal.engine.netns.workloads.installed_programs import scheduled_command_line
-from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness._internal.net.protocols.probes.output_lines import ParsedReply
-from multicast_harness._internal.net.protocols.probes.program import JoinRequest, RequestSentToAll
-from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.net.protocols.totem.program import RingLost
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.site.cluster import (
+
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.config.cluster import (
     KnetLink,
     KnetSettings,
     LinkMode,
@@ -38,6 +17,22 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
+from _mcast.engine.common.corosync_config import configuration
+from _mcast.engine.common.corosync_log import CorosyncLines, LinkLogged, MtuLogged, RingLogged, StartFailed
+from _mcast.engine.common.probe_programs import programs_of
+from _mcast.engine.common.probe_records import ToolRecords
+from _mcast.engine.netns.workloads.installed_programs import scheduled_command_line
+from _mcast.engine.netns.workloads.probe_output import ToolOutput
+from _mcast.net.protocols.probes.output_lines import ParsedReply
+from _mcast.net.protocols.probes.program import JoinRequest, RequestSentToAll
+from _mcast.net.protocols.quorum.service import QuorumChanged
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.net.protocols.totem.program import RingLost
+from _mcast.plan.build import build
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.cluster_config.read import read
+from _mcast.scenario.loader import load
 
 ADDRESSES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
 RING = PlanCorosync(

@@ -1,7 +1,8 @@
 """The attribution of messages to the daemons that share a node's output."""
 
 import pytest
-from multicast_harness._internal.engine.common.daemon_messages import DaemonMessages
+
+from _mcast.engine.common.daemon_messages import DaemonMessages
 
 OUTPUT = """\
 Jan 01 00:00:00.110 error   [MAIN  ] from corosync

@@ -8,8 +8,9 @@ from random import Random
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.engine.common.link_queue import LinkQueue, applies_to_traits, traits_of
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+
+from _mcast.engine.common.link_queue import LinkQueue, applies_to_traits, traits_of
+from _mcast.plan.types.impairment import FrameKind, Impairment
 
 ETHERNET = "{to}020000000001{type}"
 TO_GROUP, TO_STATION, TO_ALL, TO_GROUP6 = "01005e400001", "020000000002", "ffffffffffff", "333300000016"

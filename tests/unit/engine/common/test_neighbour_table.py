@@ -4,13 +4,13 @@ from contextlib import ExitStack
 from uuid import uuid4
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.common import neighbour_table
-from multicast_harness._internal.engine.common.neighbour_table import WAIT_PHASE, reserved_neighbours
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.neighbour_assumptions import with_unplanned_steps
-from multicast_harness._internal.plan.neighbours import expected_entries
 
+from _mcast.analysis.observations.model import Remark
+from _mcast.engine.common import neighbour_table
+from _mcast.engine.common.neighbour_table import WAIT_PHASE, reserved_neighbours
+from _mcast.errors import LabError
+from _mcast.plan.neighbour_assumptions import with_unplanned_steps
+from _mcast.plan.neighbours import expected_entries
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

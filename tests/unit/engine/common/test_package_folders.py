@@ -5,7 +5,8 @@ import pwd
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.common.package_folders import PackageFolder, find_package_folders
+
+from _mcast.engine.common.package_folders import PackageFolder, find_package_folders
 
 DAEMON = pwd.getpwnam("daemon")
 

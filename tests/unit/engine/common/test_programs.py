@@ -5,15 +5,15 @@ from dataclasses import fields, replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.engine.common.host_programs import ProgramRole, address_of
-from multicast_harness._internal.engine.common.omping import broadcast_of
-from multicast_harness._internal.engine.common.probe_programs import programs_of
-from multicast_harness._internal.net.protocols.probes.program import JoinRequest, RequestSent, Transmit
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
+from _mcast.engine.common.host_programs import ProgramRole, address_of
+from _mcast.engine.common.omping import broadcast_of
+from _mcast.engine.common.probe_programs import programs_of
+from _mcast.net.protocols.probes.program import JoinRequest, RequestSent, Transmit
+from _mcast.plan.build import build_all
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from support.scenarios.probe_tools import GROUP, probe_tool
 
 SCENARIO = """\

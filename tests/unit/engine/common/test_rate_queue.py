@@ -4,9 +4,10 @@ import struct
 from random import Random
 
 import pytest
-from multicast_harness._internal.engine.common.link_queue import LinkQueue, traits_of
-from multicast_harness._internal.engine.common.rate_queue import BulkFrames, RateQueue, RateQueues
-from multicast_harness._internal.plan.types.impairment import Impairment
+
+from _mcast.engine.common.link_queue import LinkQueue, traits_of
+from _mcast.engine.common.rate_queue import BulkFrames, RateQueue, RateQueues
+from _mcast.plan.types.impairment import Impairment
 
 CS6 = 48
 SLOW = Impairment(rate_bit_s=8000, queue_bytes=2000, priority=(CS6,))

@@ -4,15 +4,16 @@ from ipaddress import IPv4Address, IPv6Address
 from random import Random
 
 import pytest
+
+from _mcast.engine.common.link_queue import LinkQueue, corrupt_frame, traits_of
+from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.netns.network.limits import refusals
+from _mcast.engine.runner.limit_locations import check_supported
+from _mcast.errors import ScenarioError
+from _mcast.net.wire.checksum import checksum
+from _mcast.plan.build import build_all
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from multicast_harness import predict
-from multicast_harness._internal.engine.common.link_queue import LinkQueue, corrupt_frame, traits_of
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.netns.network.limits import refusals
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.wire.checksum import checksum
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 
 SCENARIO = """\
 scenario: A short link

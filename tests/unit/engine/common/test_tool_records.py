@@ -3,7 +3,8 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
+
+from _mcast.analysis.observations.model import (
     Membership,
     ToolEnded,
     ToolOutputLine,
@@ -11,10 +12,10 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
-from multicast_harness._internal.engine.common.probe_records import ToolRecords, names_by_address
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.engine.common.probe_records import ToolRecords, names_by_address
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     JoinRequest,
     LeaveRequest,
@@ -24,8 +25,7 @@ from multicast_harness._internal.net.protocols.probes.program import (
     RequestSent,
     RequestSentToAll,
 )
-from multicast_harness._internal.plan.types.model import PeerKind, PlanHost
-
+from _mcast.plan.types.model import PeerKind, PlanHost
 from support.scenarios.probe_tools import probe_tool
 
 N1, N2 = IPv4Address("10.0.0.1"), IPv4Address("10.0.0.2")

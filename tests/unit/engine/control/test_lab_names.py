@@ -6,9 +6,10 @@ import os
 import socket
 
 import pytest
-from multicast_harness._internal.engine.control import addresses
-from multicast_harness._internal.engine.control.addresses import NameTakenError, NoLabError
-from multicast_harness._internal.name_matching import UnknownNameError, resolve_name
+
+from _mcast.engine.control import addresses
+from _mcast.engine.control.addresses import NameTakenError, NoLabError
+from _mcast.name_matching import UnknownNameError, resolve_name
 
 
 @pytest.mark.parametrize(

@@ -8,8 +8,9 @@ import termios
 from contextlib import suppress
 
 import pytest
-from multicast_harness._internal.engine.control.multiplexer import Multiplexer
-from multicast_harness._internal.errors import LabError
+
+from _mcast.engine.control.multiplexer import Multiplexer
+from _mcast.errors import LabError
 
 HOLDS = 4096 - 128
 """From here on a terminal tells its line to wait (drivers/tty/n_tty.c)."""

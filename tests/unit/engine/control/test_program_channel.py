@@ -2,7 +2,7 @@
 
 import socket
 
-from multicast_harness._internal.engine.control.frames import Frames, Kind
+from _mcast.engine.control.frames import Frames, Kind
 
 
 def test_pending_frames_are_received_after_peer_closes():

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.images import cache
+
+from _mcast.engine.images import cache
 
 
 @pytest.fixture(autouse=True)

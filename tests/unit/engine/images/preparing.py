@@ -4,10 +4,11 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.images import cache, preparation
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.errors import ImageError
-from multicast_harness._internal.image_sources import parse_source
+
+from _mcast.engine.images import cache, preparation
+from _mcast.engine.images.prepared import PreparedImage
+from _mcast.errors import ImageError
+from _mcast.image_sources import parse_source
 
 
 def prepare(text: str, on_progress=lambda _: None, *, refresh: bool = False) -> PreparedImage:

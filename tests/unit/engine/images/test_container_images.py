@@ -9,9 +9,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.images import limits
-from multicast_harness._internal.errors import HostError
 
+from _mcast.engine.images import limits
+from _mcast.errors import HostError
 from support.fakes.images import layout_files, tar_of, write_archive
 from tests.unit.engine.images.preparing import prepare, rejection, write_folder
 

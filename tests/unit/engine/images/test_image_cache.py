@@ -11,14 +11,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.images import cache, limits, workspace
-from multicast_harness._internal.engine.locks import try_lock
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.image_sources import parse_source
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast import cli
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.images import cache, limits, workspace
+from _mcast.engine.locks import try_lock
+from _mcast.errors import ExitCode, HostError
+from _mcast.image_sources import parse_source
+from _mcast.plan.build import build_all
 from tests.unit.engine.images.preparing import cached_files, prepare, rejection, write_folder
 
 FILES = {"bin/app": b"first"}

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.images import limits
 
+from _mcast.engine.images import limits
 from support.fakes.images import layout_files
 from tests.unit.engine.images.preparing import cached_files, prepare, rejection, write_folder
 

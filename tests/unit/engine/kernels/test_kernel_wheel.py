@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.engine.kernels import building, cache
-from multicast_harness._internal.engine.kernels.patching import SourcePatch
 
+from _mcast.engine.kernels import building, cache
+from _mcast.engine.kernels.patching import SourcePatch
 from support import REPOSITORY
 
 DIGESTS = {"-mcast9": "28e3d6a9d6e8587525ecd8705d194e282b3f44c1780cb8f0d5810e8032234339"}

@@ -6,11 +6,12 @@ import tarfile
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.kernels import building, cache
-from multicast_harness._internal.engine.kernels.patching import SourcePatch, change
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.errors import ExitCode, HostError, LabError
+
+from _mcast.cli import execute
+from _mcast.engine.kernels import building, cache
+from _mcast.engine.kernels.patching import SourcePatch, change
+from _mcast.engine.runner.backends import create
+from _mcast.errors import ExitCode, HostError, LabError
 
 
 @pytest.fixture(autouse=True)

@@ -3,8 +3,9 @@
 import sys
 
 import pytest
-from multicast_harness._internal.engine.mininet import MininetBackend, installed
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine.mininet import MininetBackend, installed
+from _mcast.errors import HostError
 
 
 @pytest.fixture

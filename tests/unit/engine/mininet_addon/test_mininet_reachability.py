@@ -1,6 +1,6 @@
 """What the test of multicast says in plain Mininet."""
 
-from multicast_harness._internal.engine.mininet_addon.reachability import table
+from _mcast.engine.mininet_addon.reachability import table
 
 NAMES = {"10.0.0.1": "n1", "10.0.0.2": "n2", "10.0.0.3": "n3"}
 

@@ -1,7 +1,7 @@
 """What the model refuses: firewall rules that it cannot evaluate, named once."""
 
-from multicast_harness._internal.engine.model.limits import refusals
-from multicast_harness._internal.plan.build import build_all
+from _mcast.engine.model.limits import refusals
+from _mcast.plan.build import build_all
 
 TEXT = """\
 scenario: rules that depend on more than a packet

@@ -14,12 +14,12 @@ def told(code):
 @pytest.mark.slow
 def test_lab_does_not_import_scenario_modules_or_their_dependencies():
     loaded = told(
-        "import sys, multicast_harness._internal.engine.netns.lab;"
-        "import multicast_harness._internal.engine.virtual.guest_init;"
-        "import multicast_harness._internal.engine.netns.workloads.probes;"
+        "import sys, _mcast.engine.netns.lab;"
+        "import _mcast.engine.virtual.guest_init;"
+        "import _mcast.engine.netns.workloads.probes;"
         "print(*sys.modules)"
     )
-    own = "multicast_harness._internal."
+    own = "_mcast."
     assert own + "engine.netns.linux.messages" in loaded
     unwanted = {"pydantic", "yaml", "networkx"}
     unwanted |= {
@@ -32,10 +32,10 @@ def test_lab_does_not_import_scenario_modules_or_their_dependencies():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", ["multicast_harness._internal.engine.netns.lab", "pyroute2"])
+@pytest.mark.parametrize("first", ["_mcast.engine.netns.lab", "pyroute2"])
 def test_pyroute2_remains_fully_usable_after_lab_import(first):
     code = (
-        f"import {first}, multicast_harness._internal.engine.netns.lab, pyroute2;"
+        f"import {first}, _mcast.engine.netns.lab, pyroute2;"
         "from pyroute2 import NDB, netlink;"
         "print(pyroute2.IPRoute.__name__, NDB.__name__, netlink.nla.__name__, hasattr(pyroute2, 'nothing'))"
     )

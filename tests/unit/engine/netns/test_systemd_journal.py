@@ -3,8 +3,9 @@
 import json
 
 import pytest
-from multicast_harness._internal.analysis.observations.boots import BootErrorKind
-from multicast_harness._internal.engine.netns.boot.systemd_journal import BootLog, SystemEvent, parse_entry
+
+from _mcast.analysis.observations.boots import BootErrorKind
+from _mcast.engine.netns.boot.systemd_journal import BootLog, SystemEvent, parse_entry
 
 
 def entry(message, source="systemd", process="1", **fields):

@@ -5,11 +5,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import ExpectDelivery, Origin, Plan
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import ExpectDelivery, Origin, Plan
 from support.fakes import factory, fake_lab
 
 fake_lab.register()

@@ -1,8 +1,9 @@
 """The selection of a backend if the user has not specified one."""
 
 import pytest
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError
+
+from _mcast.engine.runner import backends
+from _mcast.errors import HostError
 
 
 class Backend:

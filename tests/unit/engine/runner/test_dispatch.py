@@ -7,12 +7,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Arrived
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.dispatch import Runs, observe
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.analysis.observations.model import Arrived
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.dispatch import Runs, observe
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import LabError
+from _mcast.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 LAB, COMPUTED = "fake", "fake-virtual"

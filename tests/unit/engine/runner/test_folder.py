@@ -5,14 +5,15 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.folder import claim, name_of
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.session import run_plan
-from multicast_harness._internal.engine.runner.stored_runs import folders as run_folders
-from multicast_harness._internal.engine.runner.stored_runs import load
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.engine.runner.folder import claim, name_of
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.session import run_plan
+from _mcast.engine.runner.stored_runs import folders as run_folders
+from _mcast.engine.runner.stored_runs import load
+from _mcast.errors import HostError
+from _mcast.plan.types.model import Plan
 
 
 def test_folder_name_contains_scenario_variant_backend_and_seed(make_plan: Callable[..., Plan]) -> None:

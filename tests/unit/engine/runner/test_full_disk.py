@@ -11,12 +11,13 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.analysis.observations import record
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.session import run_plan
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.analysis.observations import record
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.session import run_plan
+from _mcast.errors import ExitCode, HostError
+from _mcast.plan.types.model import Plan
 
 BLOCK = 512
 """The unit of ``ulimit -f`` (POSIX)."""

@@ -6,10 +6,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.engine.runner.backends import create
+from _mcast.engine.runner.limit_locations import check_supported
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
 
 FILE = """\
 scenario: Timers that a lab cannot hold

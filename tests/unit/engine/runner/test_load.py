@@ -4,8 +4,9 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.engine.runner import load
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.engine.runner import load
+from _mcast.plan.types.model import Plan
 
 
 def test_delivery_rate_scales_with_senders_receivers_and_speed(make_plan: Callable[..., Plan]) -> None:

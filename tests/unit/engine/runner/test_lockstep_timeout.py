@@ -3,9 +3,10 @@
 from unittest.mock import Mock
 
 import pytest
+
+from _mcast.engine.common.programs import Advance
+from _mcast.engine.runner.lockstep import _ChildConnection
 from multicast_harness import LabError
-from multicast_harness._internal.engine.common.programs import Advance
-from multicast_harness._internal.engine.runner.lockstep import _ChildConnection
 
 
 def test_error_states_the_whole_timeout():

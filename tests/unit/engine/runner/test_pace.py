@@ -1,8 +1,9 @@
 """The pace of a pool follows the processor time that its labs use and wait for."""
 
 import pytest
-from multicast_harness._internal.engine.common.process_status import SchedulerTimes
-from multicast_harness._internal.engine.runner import pace
+
+from _mcast.engine.common.process_status import SchedulerTimes
+from _mcast.engine.runner import pace
 
 
 @pytest.mark.parametrize(

@@ -5,14 +5,14 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import Action, ActionKind, End, ExpectTables, Plan
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.model import Action, ActionKind, End, ExpectTables, Plan
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from support.scenarios.probe_tools import probe_tool
 
 TOOLS = (

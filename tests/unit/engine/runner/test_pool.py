@@ -10,23 +10,17 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner import pool as pool_module
-from multicast_harness._internal.engine.runner.events import (
-    Event,
-    Finished,
-    LabLeftRunning,
-    PhaseEntered,
-    Progress,
-    Queued,
-)
-from multicast_harness._internal.engine.runner.pace import Pace
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode, HostError, LabError, ScenarioError
-from multicast_harness._internal.net.sockets.system_calls import pidfd_open
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner import pool as pool_module
+from _mcast.engine.runner.events import Event, Finished, LabLeftRunning, PhaseEntered, Progress, Queued
+from _mcast.engine.runner.pace import Pace
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode, HostError, LabError, ScenarioError
+from _mcast.net.sockets.system_calls import pidfd_open
+from _mcast.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 LIMIT_S = 20.0
@@ -414,9 +408,9 @@ _PARENT = """
 import sys, time, pathlib
 sys.path[:0] = {paths!r}
 from support.fakes import fake_lab
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.session import RunRequest
 fake_lab.register()
 plan = plan_file.load(pathlib.Path({plan!r}))
 def listen(event):

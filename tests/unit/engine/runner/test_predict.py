@@ -4,15 +4,16 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Ended, Started
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.session import run_plan
-from multicast_harness._internal.errors import ExitCode, LabError, ScenarioError
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.analysis.observations.model import Ended, Started
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner.events import Event, PhaseEntered
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.session import run_plan
+from _mcast.errors import ExitCode, LabError, ScenarioError
+from _mcast.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 VIRTUAL = "fake-virtual"

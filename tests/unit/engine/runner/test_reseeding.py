@@ -4,13 +4,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.comparison.compare import compare
-from multicast_harness._internal.analysis.comparison.model import Agreement
-from multicast_harness._internal.analysis.observations.model import TableUpdate
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.reseeding import compare_with_reseeding
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.comparison.compare import compare
+from _mcast.analysis.comparison.model import Agreement
+from _mcast.analysis.observations.model import TableUpdate
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.reseeding import compare_with_reseeding
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios"
 

@@ -7,22 +7,22 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner import backends, retry
-from multicast_harness._internal.engine.runner.attempts import is_superseded
-from multicast_harness._internal.engine.runner.events import Event, Queued
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.retry import is_final, plan_retry
-from multicast_harness._internal.engine.runner.session import run_plan
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.cli import execute
+from _mcast.engine.runner import backends, retry
+from _mcast.engine.runner.attempts import is_superseded
+from _mcast.engine.runner.events import Event, Queued
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.retry import is_final, plan_retry
+from _mcast.engine.runner.session import run_plan
+from _mcast.errors import LabError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
 from support.fakes.fake_lab import HostlessBackend, InVirtualTime
 
 MakePlan = Callable[..., Plan]

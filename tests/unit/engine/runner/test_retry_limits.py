@@ -10,23 +10,19 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, Record, ToolCrashed
-from multicast_harness._internal.analysis.observations.program_records import (
-    ProgramExited,
-    ProgramOutput,
-    ProgramStarted,
-)
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import backends, stored_runs
-from multicast_harness._internal.engine.runner import pool as pool_module
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode, LabError
-from multicast_harness._internal.plan.build import build_all
 
+from _mcast.analysis.observations.model import HostDisturbance, Record, ToolCrashed
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.judge import Status
+from _mcast.engine.runner import backends, stored_runs
+from _mcast.engine.runner import pool as pool_module
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.request import RunRequest
+from _mcast.errors import ExitCode, LabError
+from _mcast.plan.build import build_all
+from multicast_harness import run_scenario
 from support.fakes.fake_lab import FakeBackend
 
 SCENARIO = """\

@@ -7,8 +7,9 @@ import re
 import textwrap
 
 import pytest
-from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.engine.runner.scenario_copy import scenario_copy
+from _mcast.plan.build import build_all
 
 CLUSTER_CONF = """\
 root@pve1:~# cat cluster.conf  # MARKER1

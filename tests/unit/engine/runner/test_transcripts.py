@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import ToolOutputLine
-from multicast_harness._internal.analysis.observations.record import Recorder, read
-from multicast_harness._internal.engine.runner.transcripts import Transcripts
-from multicast_harness._internal.plan.build import build_all
+from _mcast.analysis.observations.model import ToolOutputLine
+from _mcast.analysis.observations.record import Recorder, read
+from _mcast.engine.runner.transcripts import Transcripts
+from _mcast.plan.build import build_all
 
 ROOT = Path(__file__).parents[4]
 

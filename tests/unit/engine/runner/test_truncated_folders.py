@@ -5,9 +5,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner import stored_runs
-from multicast_harness._internal.errors import ExitCode, ScenarioError
+
+from _mcast.cli import execute
+from _mcast.engine.runner import stored_runs
+from _mcast.errors import ExitCode, ScenarioError
 
 SCENARIO = """\
 scenario: the run continues after its last expectation

@@ -5,7 +5,8 @@ import subprocess
 from contextlib import ExitStack
 
 import pytest
-from multicast_harness._internal.engine.virtual import cpu_affinity
+
+from _mcast.engine.virtual import cpu_affinity
 
 
 @pytest.fixture

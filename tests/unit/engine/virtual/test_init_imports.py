@@ -9,7 +9,7 @@ import pytest
 @pytest.mark.slow
 def test_pyroute2_is_not_imported_before_proc_is_mounted() -> None:
     """pyroute2 parses /proc/net/psched on import, and the guest reads the host's file as empty."""
-    package = "multicast_harness._internal.engine.virtual"
+    package = "_mcast.engine.virtual"
     script = f"import sys, {package}.guest_init, {package}.persistent_init; print('pyroute2' in sys.modules)"
 
     done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True)

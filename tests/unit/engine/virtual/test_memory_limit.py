@@ -1,10 +1,11 @@
 """A guest kernel has enough memory for its clusters, and an error blames the limit only with evidence."""
 
 import pytest
-from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel, RunningJob
-from multicast_harness._internal.engine.virtual.job import Job
-from multicast_harness._internal.engine.virtual.memory import MEMORY_MB, required_mb
-from multicast_harness._internal.errors import LabError
+
+from _mcast.engine.virtual.guest_kernel import GuestKernel, RunningJob
+from _mcast.engine.virtual.job import Job
+from _mcast.engine.virtual.memory import MEMORY_MB, required_mb
+from _mcast.errors import LabError
 
 OOM_KILL = "Out of memory: Killed process 82 (corosync) total-vm:331808kB\n"
 FIVE_STALLED_DAEMONS_MB = 1770

@@ -4,15 +4,15 @@ import json
 
 import pytest
 import yaml
-from multicast_harness import check_change, import_configurations, predict
-from multicast_harness._internal.api.importing import imported_text
-from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostFacts
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.configs.linux.running_state import Listings, build_device
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast.errors import ExitCode
+from _mcast_site.api.importing import imported_text
+from _mcast_site.cli.configs.fix_inputs import _is_scenario
+from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.configs.linux.running_state import Listings, build_device
+from _mcast_site.ingest.outputs.read import read
+from multicast_harness import check_change, import_configurations, predict
 from tests.unit.ingest.bundles.bundle_samples import (
     COROSYNC,
     INTERFACES,

@@ -1,9 +1,9 @@
 """``check-change`` matches collected hosts with cluster nodes in the same way as ``import``."""
 
 import pytest
-from multicast_harness import check_change
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.errors import ExitCode
+from multicast_harness import check_change
 from tests.unit.ingest.bundles.bundle_samples import COROSYNC, IPTABLES, SWITCH, collected, write
 
 

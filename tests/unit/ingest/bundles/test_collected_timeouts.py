@@ -3,7 +3,8 @@
 import json
 
 import pytest
-from multicast_harness._internal.ingest.bundles import open_inputs
+
+from _mcast_site.ingest.bundles import open_inputs
 
 
 @pytest.mark.parametrize(

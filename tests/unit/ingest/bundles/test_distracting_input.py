@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from multicast_harness import diagnose_case
 
+from multicast_harness import diagnose_case
 from tests.unit.ingest.bundles.bundle_samples import COROSYNC, link, tar, write, zipped
 
 KEEPALIVED = (

@@ -9,22 +9,17 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change, import_configurations, predict
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.hosts import host_gaps
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostFacts
-from multicast_harness._internal.ingest.configs.linux.running_state import (
-    RUNNING_STATE,
-    Listings,
-    build_device,
-    missing_part,
-)
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.read import read as read_configuration
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
-from multicast_harness._internal.ingest.outputs.read import read
 
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.review.hosts import host_gaps
+from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE, Listings, build_device, missing_part
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.read import read as read_configuration
+from _mcast_site.ingest.draft.hosts.path import HostPath
+from _mcast_site.ingest.draft.hosts.uplinks import uplink_at
+from _mcast_site.ingest.outputs.read import read
+from multicast_harness import check_change, import_configurations, predict
 from tests.unit.ingest.bundles.bundle_samples import COROSYNC, SWITCH, collected, link, tar, write
 
 STACKS = {

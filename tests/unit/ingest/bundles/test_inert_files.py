@@ -1,8 +1,9 @@
 """An edit is harmless only if the table lists its file, and the edit keeps the significant settings."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles.catalogue import only_resembles_secret
-from multicast_harness._internal.ingest.bundles.inert_files import is_harmless_edit, is_inert
+
+from _mcast_site.ingest.bundles.catalogue import only_resembles_secret
+from _mcast_site.ingest.bundles.inert_files import is_harmless_edit, is_inert
 
 ROOT = "root:x:0:0:root:/root:/bin/bash\n"
 CEPH = "ceph:x:64045:64045::/var/lib/ceph:/usr/sbin/nologin\n"

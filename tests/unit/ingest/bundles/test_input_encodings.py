@@ -4,10 +4,10 @@ import gzip
 import zipfile
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.bundles import InputFileError, open_inputs
-from multicast_harness._internal.scenario.cluster_config.read import read_file
 
+from _mcast.errors import ScenarioError
+from _mcast.scenario.cluster_config.read import read_file
+from _mcast_site.ingest.bundles import InputFileError, open_inputs
 from support.sites.encodings import UNSUPPORTED_ENCODINGS
 from tests.unit.ingest.bundles.bundle_samples import COROSYNC, SWITCH
 

@@ -6,8 +6,8 @@ import sys
 import tarfile
 
 import pytest
-from multicast_harness._internal.ingest.bundles import InputFileError, MemberKind, limits, open_inputs
 
+from _mcast_site.ingest.bundles import InputFileError, MemberKind, limits, open_inputs
 from tests.unit.ingest.bundles.bundle_samples import (
     COROSYNC,
     INTERFACES,

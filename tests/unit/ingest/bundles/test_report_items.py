@@ -1,12 +1,12 @@
 """Every item of a pvereport or a sosreport is read, known to be irrelevant, or listed as an assumption."""
 
 import pytest
-from multicast_harness._internal.api.diagnosing import diagnose_case
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.bundles import limits, open_inputs
-from multicast_harness._internal.ingest.ha_status import read_ha_status
 
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.api.diagnosing import diagnose_case
+from _mcast_site.ingest.bundles import limits, open_inputs
+from _mcast_site.ingest.ha_status import read_ha_status
 from tests.unit.ingest.bundles.bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write
 
 STATUS = (

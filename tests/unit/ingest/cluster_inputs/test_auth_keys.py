@@ -3,9 +3,10 @@
 import json
 
 import pytest
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.cluster_inputs.auth_keys import key_differences, key_source
+
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.content import from_bytes
+from _mcast_site.ingest.cluster_inputs.auth_keys import key_differences, key_source
 
 
 def records(keys):

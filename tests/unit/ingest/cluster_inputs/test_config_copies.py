@@ -1,14 +1,11 @@
 """The precedence among the copies of a cluster configuration, and the reports of differing copies."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import (
-    choose_cluster,
-    cluster_differences,
-)
-from multicast_harness._internal.ingest.file_parser import FileParser
 
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.content import from_bytes
+from _mcast_site.ingest.cluster_inputs.config_copies import choose_cluster, cluster_differences
+from _mcast_site.ingest.file_parser import FileParser
 from tests.unit.ingest.cluster_files import CLUSTER
 
 

@@ -1,9 +1,10 @@
 """The copies of /etc/hosts vote on the address of a name."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.cluster_inputs.hosts_files import host_addresses, usual_addresses
+
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.content import from_bytes
+from _mcast_site.ingest.cluster_inputs.hosts_files import host_addresses, usual_addresses
 
 
 @pytest.mark.parametrize(

@@ -1,12 +1,9 @@
 """Deviating VLAN tags and missing link addresses are reported only if the input proves them."""
 
 import pytest
-from multicast_harness._internal.ingest.cluster_inputs.interface_faults import (
-    missing_addresses,
-    tag_differences,
-)
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast_site.ingest.cluster_inputs.interface_faults import missing_addresses, tag_differences
+from _mcast_site.ingest.load import load_site
 from support.sites.pasted_sessions import KNET_CONF, write
 
 

@@ -1,8 +1,8 @@
 """The precedence of names over addresses when the nodes are matched with the collected hosts."""
 
 import pytest
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast_site.ingest.load import load_site
 from support.sites.pasted_sessions import write
 
 

@@ -1,8 +1,8 @@
 """The precedence of the prompt, the address and the file name when a paste is assigned to a node."""
 
 import pytest
-from multicast_harness._internal.ingest.load import load_site
 
+from _mcast_site.ingest.load import load_site
 from support.sites.pasted_sessions import KNET_CONF, write
 
 LISTING = """\

@@ -6,9 +6,10 @@ import random
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.configs.switches import comware, junos, routeros
+
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.configs.switches import comware, junos, routeros
 
 CASES = Path(__file__).parents[3] / "golden" / "configurations"
 PLATFORMS = [one.name for one in (*junos.PLATFORMS, *routeros.PLATFORMS, *comware.PLATFORMS)]

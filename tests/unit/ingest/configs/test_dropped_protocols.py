@@ -1,7 +1,8 @@
 """The protocols that an access list may drop, even if some of its rules are not supported."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.switches.access_lists import dropped_protocol
+
+from _mcast_site.ingest.configs.switches.access_lists import dropped_protocol
 
 
 @pytest.mark.parametrize(

@@ -1,9 +1,10 @@
 """What ``mcast read`` learns from a switch's configuration."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.facts import Snooping
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.facts import Snooping
+from _mcast_site.ingest.outputs.read import read
 
 CONFIGURATION = """hostname access-1
 ip igmp snooping

@@ -3,18 +3,13 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.facts import (
-    Family,
-    HostAddress,
-    ProbeFigures,
-    Snooping,
-    TotemSettings,
-)
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.ports import PortTable
-from multicast_harness._internal.ingest.configs.facts import facts
-from multicast_harness._internal.ingest.configs.read import read as read_configuration
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.facts import Family, HostAddress, ProbeFigures, Snooping, TotemSettings
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.ports import PortTable
+from _mcast_site.ingest.configs.facts import facts
+from _mcast_site.ingest.configs.read import read as read_configuration
+from _mcast_site.ingest.outputs.read import read
 
 BRIDGE = "auto vmbr0\niface vmbr0 inet static\n    address 10.1.0.1/24\n    bridge-ports eno1\n"
 NETPLAN = (

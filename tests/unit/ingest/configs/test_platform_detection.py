@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.configs.unsupported import unsupported_format
-from multicast_harness._internal.ingest.draft.network import draft
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.configs.unsupported import unsupported_format
+from _mcast_site.ingest.draft.network import draft
 
 SVIS = "".join(f"|interface Vlan{number}|   ip address 10.0.{number}.2/24" for number in range(2, 60))
 UNKNOWN_VENDOR = (

@@ -3,13 +3,14 @@
 import json
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnosis.formatting import fact_data
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.ingest.configs.base import transcribed
-from multicast_harness._internal.ingest.configs.read import read as read_configuration
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.formatting import fact_data
+from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.ingest.configs.base import transcribed
+from _mcast_site.ingest.configs.read import read as read_configuration
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.outputs.read import read
 
 SWITCH = """version 15.2
 hostname {name}

@@ -1,9 +1,10 @@
 """The lines that switches print by default are classified, without hiding the lines that may drop traffic."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.read import read
 
 KEY = "---- BEGIN SSH2 PUBLIC KEY ----\nComment: RSA Public Key\nxxxxxxxx\nAQAB\n"
 KEY_END = "---- END SSH2 PUBLIC KEY ----\n.\n"

@@ -1,9 +1,10 @@
 """The table of effects distinguishes the harmless statements of a feature from its harmful statements."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.classify import is_negated, rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+
+from _mcast_site.ingest.configs.base.classify import is_negated, rule_for
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.base.line_rules import Effect
 
 STATEMENTS = {
     Effect.NONE: (

@@ -4,8 +4,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.importing import command
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.scenario.source import parse, to_data
+from _mcast_site.cli.configs.importing import command
 
 CLUSTER = """\
 totem {

@@ -1,11 +1,12 @@
 """The importer tags the assumptions that ``check-change`` must recognise regardless of their wording."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.read import read_all
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.ingest.draft.redaction import redact_draft
-from multicast_harness._internal.ingest.draft.repair import fit_to_scenario
+
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.ingest.configs.read import read_all
+from _mcast_site.ingest.draft.network import draft
+from _mcast_site.ingest.draft.redaction import redact_draft
+from _mcast_site.ingest.draft.repair import fit_to_scenario
 
 CONTROL, VXLAN = AssumptionTopic.MULTICAST_CONTROL, AssumptionTopic.VXLAN
 IOS = "hostname core\nvlan 44\ninterface GigabitEthernet1/0/1\n description n1\n switchport access vlan 44\n"

@@ -3,11 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
-from multicast_harness._internal.ingest.draft.repair import remove_invalid_values
-from multicast_harness._internal.ingest.draft.text import failover_links
-from multicast_harness._internal.scenario.source import parse, to_data
 
+from _mcast.scenario.source import parse, to_data
+from _mcast_site.ingest.draft.model import Draft, DraftNode
+from _mcast_site.ingest.draft.repair import remove_invalid_values
+from _mcast_site.ingest.draft.text import failover_links
 from tests.unit.ingest.draft.conftest import switch
 
 IFUPDOWN = """\

@@ -3,10 +3,11 @@
 import json
 
 import pytest
+
+from _mcast_site.ingest.draft.outputs import stated_cabling
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.outputs.base.text import numbered_lines
 from multicast_harness import check_change, diagnose_case
-from multicast_harness._internal.ingest.draft.outputs import stated_cabling
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 
 CABLES = (("east", "Ethernet2", "n1", "eno1"), ("n2", "eno1", "west", "Ethernet1"))
 CABLES += (("east", "Ethernet3", "west", "Ethernet4"),)

@@ -4,14 +4,15 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.ingest.configs.read import read as read_configuration
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.topology.next_hops import Routes
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.source import read, to_data
-from multicast_harness._internal.search.fix.candidates import candidate_changes
+
+from _mcast.cli import execute
+from _mcast.plan.build import build_all
+from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast.plan.topology.next_hops import Routes
+from _mcast.scenario.loader import load
+from _mcast.scenario.source import read, to_data
+from _mcast_site.ingest.configs.read import read as read_configuration
+from _mcast_site.search.fix.candidates import candidate_changes
 
 OUTPUT = Path("out.scenario.yaml")
 NODES = (1, 2)

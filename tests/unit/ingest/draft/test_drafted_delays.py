@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.ingest.draft.reimport.switch_merge import digests, merge_switch
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.scenario.source import parse, to_data
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.draft.network import draft
+from _mcast_site.ingest.draft.reimport.switch_merge import digests, merge_switch
 
 PORT = "interface GigabitEthernet1/0/{}\n description {}\n switchport access vlan 44\n{}"
 FAST = " spanning-tree portfast\n"

@@ -1,10 +1,11 @@
 """Firewall input that a draft leaves out or guesses is reported with its file and line."""
 
 import pytest
-from multicast_harness._internal.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.outputs import outputs
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
+
+from _mcast_site.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
+from _mcast_site.ingest.draft.model import DraftNode
+from _mcast_site.ingest.draft.outputs import outputs
+from _mcast_site.ingest.outputs.base.text import numbered_lines
 
 NODE = DraftNode(name="n1", on="core", address="10.44.0.11")
 KNOWN = {"n1": "vmbr0"}

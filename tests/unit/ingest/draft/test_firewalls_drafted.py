@@ -2,8 +2,8 @@
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.importing import command
 
+from _mcast_site.cli.configs.importing import command
 from tests.unit.ingest.draft.conftest import switch
 
 SAVED = "*filter\n:INPUT {policy} [1:2]\n:FORWARD DROP [0:0]\n:OUTPUT ACCEPT [3:4]\n{rules}COMMIT\n"

@@ -4,22 +4,16 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.configs.linux import bridge_settings, ovs_settings
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.draft.hosts.assumptions import host_assumptions
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.mtus import with_mtus
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.scenario.cluster_config.read import read as read_cluster
-from multicast_harness._internal.site.devices import (
-    Bridge,
-    Port,
-    RoutedInterface,
-    Tunnel,
-    VlanInterface,
-)
 
+from _mcast.scenario.cluster_config.read import read as read_cluster
+from _mcast_site.ingest.configs.linux import bridge_settings, ovs_settings
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.draft.hosts.assumptions import host_assumptions
+from _mcast_site.ingest.draft.hosts.uplinks import uplink
+from _mcast_site.ingest.draft.model import DraftNode
+from _mcast_site.ingest.draft.mtus import with_mtus
+from _mcast_site.ingest.draft.network import draft
+from _mcast_site.model.devices import Bridge, Port, RoutedInterface, Tunnel, VlanInterface
 from tests.unit.ingest.draft.conftest import CLUSTER
 
 SWITCH = """\

@@ -1,9 +1,9 @@
 """Tables of neighbours: every form is read, and names that are cut, long or foreign lead to nobody else."""
 
 import pytest
-from multicast_harness._internal.ingest.draft.outputs import outputs
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 
+from _mcast_site.ingest.draft.outputs import outputs
+from _mcast_site.ingest.outputs.base.text import numbered_lines
 from tests.unit.ingest.draft.conftest import switch
 
 LLDP = "Device ID           Local Intf     Hold-time  Capability      Port ID\n"

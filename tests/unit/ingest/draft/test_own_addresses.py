@@ -2,8 +2,9 @@
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.importing import command
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.plan.build import build_all
+from _mcast_site.cli.configs.importing import command
 
 SWITCH = """\
 hostname {name}

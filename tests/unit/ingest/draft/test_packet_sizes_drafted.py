@@ -4,9 +4,9 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.scenario.source import read, to_data
 
+from _mcast.cli import execute
+from _mcast.scenario.source import read, to_data
 from tests.unit.ingest.draft.conftest import CLUSTER
 
 SCENARIO = Path("site.scenario.yaml")

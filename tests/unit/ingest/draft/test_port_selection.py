@@ -1,8 +1,9 @@
 """Selection of a node's switch port when several descriptions or neighbour entries name the node."""
 
 import pytest
+
+from _mcast.scenario.source import parse, to_data
 from multicast_harness import diagnose_case
-from multicast_harness._internal.scenario.source import parse, to_data
 
 IN_VLAN = " switchport access vlan 44"
 SHUT = f"{IN_VLAN}\n shutdown"

@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.draft.reimport.import_record import merge_assumptions
-from multicast_harness._internal.scenario.source import read as read_yaml
-from multicast_harness._internal.scenario.source import to_data
-from multicast_harness._internal.scenario.source.decoding import decode
 
+from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.cli import execute
+from _mcast.scenario.source import read as read_yaml
+from _mcast.scenario.source import to_data
+from _mcast.scenario.source.decoding import decode
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.draft.reimport.import_record import merge_assumptions
 from tests.unit.ingest.draft.conftest import CLUSTER
 
 SCENARIO = Path("site.scenario.yaml")

@@ -3,19 +3,20 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import link_addresses
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
-from multicast_harness._internal.ingest.valid_draft import draft_site
-from multicast_harness._internal.replica.application import Application
-from multicast_harness._internal.replica.cabling import find_cabling
-from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
-from multicast_harness._internal.replica.segments import find_segments
-from multicast_harness._internal.site.cards.uplinks import kernel_mode
+
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import link_addresses
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Card
+from _mcast_site.ingest.valid_draft import draft_site
+from _mcast_site.model.cards.uplinks import kernel_mode
+from _mcast_site.replica.application import Application
+from _mcast_site.replica.cabling import find_cabling
+from _mcast_site.replica.kernel_state.model import HostState, RecordedInterface
+from _mcast_site.replica.segments import find_segments
 
 ROOT = Path(__file__).parents[4]
 SITES = (

@@ -3,7 +3,8 @@
 from pathlib import Path
 
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.importing import command
+
+from _mcast_site.cli.configs.importing import command
 
 CATALYST = """\
 hostname core

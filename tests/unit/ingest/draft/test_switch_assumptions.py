@@ -3,7 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.scenario.source import parse, to_data
 
 SWITCH = """\
 hostname {0}

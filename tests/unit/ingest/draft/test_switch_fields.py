@@ -6,10 +6,11 @@ from dataclasses import fields
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest import configs
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.configs.unmodelled import (
+
+from _mcast_site.ingest import configs
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.configs.unmodelled import (
     CONSUMED,
     DERIVED,
     PER_PORT,
@@ -17,9 +18,9 @@ from multicast_harness._internal.ingest.configs.unmodelled import (
     all_settings,
     report_unmodelled,
 )
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.ingest.draft.text import network_text
-from multicast_harness._internal.site.devices import (
+from _mcast_site.ingest.draft.network import draft
+from _mcast_site.ingest.draft.text import network_text
+from _mcast_site.model.devices import (
     AclEntry,
     Device,
     Port,
@@ -29,7 +30,7 @@ from multicast_harness._internal.site.devices import (
     StormLimit,
     Vlan,
 )
-from multicast_harness._internal.site.tree_settings import INHERITED, Edge
+from _mcast_site.model.tree_settings import INHERITED, Edge
 
 GOLDEN = Path(__file__).parents[3] / "golden" / "configurations"
 SWITCH = """\

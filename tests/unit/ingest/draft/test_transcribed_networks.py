@@ -3,14 +3,15 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.cli import execute
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.scenario.source import parse, to_data
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.draft.model import DraftNode
+from _mcast_site.ingest.draft.network import draft
 
 SCENARIO = Path("site.scenario.yaml")
 NODE, UPLINK, MEMBERS = "interface Gi1/0/1\n", "interface Port-channel1\n", ("Gi1/0/23", "Gi1/0/24")

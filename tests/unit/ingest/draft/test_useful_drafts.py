@@ -1,8 +1,9 @@
 """Drafts of incomplete input: the guessed VLAN, the subnet, the nodes and the links."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode, summarize
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.assumptions import AssumptionCode, summarize
+from _mcast.scenario.source import parse, to_data
 
 IN_VLAN = "switchport access vlan 44"
 

@@ -5,11 +5,11 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.scenario.cluster_config.read import read as read_cluster
-from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
-from multicast_harness._internal.scenario.source import read, to_data
 
+from _mcast.cli import execute
+from _mcast.scenario.cluster_config.read import read as read_cluster
+from _mcast.scenario.cluster_config.redaction import without_secrets
+from _mcast.scenario.source import read, to_data
 from tests.unit.ingest.draft.conftest import CLUSTER
 
 GOLDEN = Path(__file__).parents[3] / "golden"

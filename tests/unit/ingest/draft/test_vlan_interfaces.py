@@ -1,11 +1,12 @@
 """A switch address in the subnet of a corosync link determines the VLAN of that link."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.draft.network import draft
-from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
-from multicast_harness._internal.ingest.load import load_site
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.draft.network import draft
+from _mcast_site.ingest.draft.vlan import vlan_by_address
+from _mcast_site.ingest.load import load_site
 
 NODES = {"n1": "10.40.0.11", "n2": "10.40.0.12"}
 OWN, OTHER = "10.40.0.1 255.255.255.0", "10.9.0.1 255.255.255.0"

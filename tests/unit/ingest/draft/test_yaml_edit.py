@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import edited, normalized
-from multicast_harness._internal.scenario.source import parse, to_data
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario.source import parse, to_data
+from _mcast_site.ingest.draft.reimport.yaml_edit import edited, normalized
 
 KEYS = ["a", "b", "c", "d", "e"]
 SCALARS = ["x", "größe 😀", "with # sign", "two\nlines\n", 1, 44, None]

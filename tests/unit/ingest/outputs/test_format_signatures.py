@@ -3,9 +3,10 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.facts import Members, RouterPorts, Snooping
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.facts import Members, RouterPorts, Snooping
+from _mcast_site.ingest.outputs.read import read
 
 LLDP = """\
 Local Intf: Gi1/0/24

@@ -4,16 +4,17 @@ from datetime import UTC, datetime, timedelta, timezone
 from io import BytesIO
 
 import pytest
-from multicast_harness._internal.facts import HostFilter
-from multicast_harness._internal.facts.event_kinds import LineOrder
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.logs import EventKind, NodeLog
-from multicast_harness._internal.facts.switch_state import SwitchLog
-from multicast_harness._internal.ingest.outputs import log_stream
-from multicast_harness._internal.ingest.outputs.cluster.logs import recorder
-from multicast_harness._internal.ingest.outputs.cluster.logs.recorder import MAX_STATE_EVENTS
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.facts import HostFilter
+from _mcast_site.facts.event_kinds import LineOrder
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.logs import EventKind, NodeLog
+from _mcast_site.facts.switch_state import SwitchLog
+from _mcast_site.ingest.outputs import log_stream
+from _mcast_site.ingest.outputs.cluster.logs import recorder
+from _mcast_site.ingest.outputs.cluster.logs.recorder import MAX_STATE_EVENTS
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 COLLECTED = datetime(2025, 3, 10, tzinfo=timezone(timedelta(hours=1)))
 LOGGED_S = datetime(2025, 3, 9, 2, 0, 10, tzinfo=UTC).timestamp()

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from itertools import chain
 
-from multicast_harness._internal.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES
-from multicast_harness._internal.ingest.outputs.cluster.logs.corosync_messages import RULES
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
+from _mcast_site.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES
+from _mcast_site.ingest.outputs.cluster.logs.corosync_messages import RULES
+from _mcast_site.ingest.outputs.cluster.logs.host_messages import PROGRAMS
 
 
 def test_every_log_rule_compiles_and_has_the_groups_of_its_detail() -> None:

@@ -1,7 +1,8 @@
 """Ordinary additions to the status of a healthy cluster raise no alarm, but real errors in them do."""
 
-import multicast_harness as mcast
 import pytest
+
+import multicast_harness as mcast
 
 STATUS = """\
 [root@db1 ~]# pcs quorum status

@@ -3,13 +3,14 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.facts import HostFilter
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import nft_tables
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
+
+from _mcast.net.protocols.firewall.outcomes import outcome
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.protocols.firewall.pasted import nft_tables
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast_site.facts import HostFilter
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.ingest.outputs.read import read
 
 DATAGRAM = Packet(
     protocol=17,

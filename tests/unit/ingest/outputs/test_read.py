@@ -6,8 +6,10 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.diagnosis import conclusion, diagnose
-from multicast_harness._internal.facts import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast_site.diagnosis import conclusion, diagnose
+from _mcast_site.facts import (
     Family,
     Filtered,
     HostFilter,
@@ -18,10 +20,9 @@ from multicast_harness._internal.facts import (
     QuerierSeen,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
-from multicast_harness._internal.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
-from multicast_harness._internal.ingest.outputs.read import FORMATS, read, resolve_omping_hosts
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
+from _mcast_site.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
+from _mcast_site.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
+from _mcast_site.ingest.outputs.read import FORMATS, read, resolve_omping_hosts
 
 SAMPLES = sorted(
     path for path in (Path(__file__).parent / "samples").iterdir() if path.suffix in {".txt", ".json"}
@@ -299,7 +300,7 @@ def test_facts_from_unverified_format_are_marked(monkeypatch):
     """No form is unverified now; where one is, its facts say so."""
     from dataclasses import replace  # noqa: PLC0415
 
-    from multicast_harness._internal.ingest.outputs import read as module  # noqa: PLC0415
+    from _mcast_site.ingest.outputs import read as module  # noqa: PLC0415
 
     doubted = tuple(replace(shape, verified=False) for shape in FORMATS)
     monkeypatch.setattr(module, "FORMATS", doubted)

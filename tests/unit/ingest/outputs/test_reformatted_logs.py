@@ -5,11 +5,12 @@ import json
 import textwrap
 
 import pytest
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.switch_state import PortState, SwitchLog
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.switch_state import PortState, SwitchLog
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.outputs.log_stream import read_log
+from _mcast_site.ingest.outputs.read import read
 
 MESSAGES = (
     ("kernel", None, "igb 0000:05:00.0 eno2: igb: eno2 NIC Link is Down"),

@@ -8,9 +8,10 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.facts import HostAddress, NoQuerier, RouterPorts
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.facts import HostAddress, NoQuerier, RouterPorts
+from _mcast_site.ingest.outputs.read import read
 
 HERE = Path(__file__).parent
 SAMPLES = sorted(path for path in (HERE / "samples").iterdir() if path.suffix in {".txt", ".json"})

@@ -3,18 +3,13 @@
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness._internal.collect.switches import SWITCHES, format_instructions
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.switch_state import (
-    PortCounters,
-    PortStatus,
-    SwitchClock,
-    SwitchLog,
-    SwitchUptime,
-)
-from multicast_harness._internal.ingest.outputs.read import FORMATS, read
-from multicast_harness._internal.secrets import redact
+
+from _mcast.secrets import redact
+from _mcast_site.collect.switches import SWITCHES, format_instructions
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.switch_state import PortCounters, PortStatus, SwitchClock, SwitchLog, SwitchUptime
+from _mcast_site.ingest.outputs.read import FORMATS, read
 
 DOWN = "%LINK-3-UPDOWN: Interface GigabitEthernet1/0/2, changed state to down"
 

@@ -1,11 +1,12 @@
 """A Junos command has the same effect in a ticket and in a session that is pasted into a file."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.syntax.junos_paths import tree
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.ingest.tickets.junos import JunosEditor
+
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from _mcast_site.ingest.configs.syntax.junos_paths import tree
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.tickets.editor import Command
+from _mcast_site.ingest.tickets.junos import JunosEditor
 
 MEMBERS = "interfaces ge-0/0/1 unit 0 family ethernet-switching vlan members"
 SAVED = f"set {MEMBERS} [ ring lab guest ]\nset vlans ring vlan-id 20\n"

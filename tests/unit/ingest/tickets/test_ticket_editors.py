@@ -1,12 +1,13 @@
 """The effect of typed commands on the saved configurations of each platform."""
 
 import pytest
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
-from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.ingest.tickets.junos import JunosEditor
-from multicast_harness._internal.ingest.tickets.reading import read_ticket
-from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
+
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.tickets.cisco import CiscoEditor
+from _mcast_site.ingest.tickets.editor import Command
+from _mcast_site.ingest.tickets.junos import JunosEditor
+from _mcast_site.ingest.tickets.reading import read_ticket
+from _mcast_site.ingest.tickets.routeros import RouterOsEditor
 
 IOS = """\
 hostname rack1

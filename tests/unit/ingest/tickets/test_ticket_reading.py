@@ -1,9 +1,10 @@
 """Splitting tickets by device, and telling commands from configurations."""
 
 import pytest
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.tickets.content import Content, classify_content
-from multicast_harness._internal.ingest.tickets.reading import read_ticket
+
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.tickets.content import Content, classify_content
+from _mcast_site.ingest.tickets.reading import read_ticket
 
 PORTS = [
     f"interface GigabitEthernet1/0/{number}\n description node{number}\n switchport access vlan 44\n"

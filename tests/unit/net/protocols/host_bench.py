@@ -5,11 +5,11 @@ from __future__ import annotations
 import random
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Effect, Send
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.wire import igmp, membership
-from multicast_harness._internal.net.wire.membership import ControlFrame, RecordType
+from _mcast.net.protocols.effects import ANY_SOURCE, Effect, Send
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.wire import igmp, membership
+from _mcast.net.wire.membership import ControlFrame, RecordType
 
 GROUP = IPv4Address("239.192.1.1")
 OTHER_GROUP = IPv4Address("239.192.1.2")

@@ -5,16 +5,9 @@ from __future__ import annotations
 import struct
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.wire import ethernet, ipv4, ipv6
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
 
 ROUTER_MAC = b"\2\0\0\0\0\xfe"
 HOST_MAC = b"\2\0\0\0\0\1"

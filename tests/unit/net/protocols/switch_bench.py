@@ -4,20 +4,13 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import (
-    Effect,
-    ForwardingMode,
-    MessageSeen,
-    Send,
-    SnoopingTable,
-    TableChange,
-)
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire import membership, pim
-from multicast_harness._internal.net.wire.membership import Address, GroupRecord, RecordReport, RecordType
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Effect, ForwardingMode, MessageSeen, Send, SnoopingTable, TableChange
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire import membership, pim
+from _mcast.net.wire.membership import Address, GroupRecord, RecordReport, RecordType
 
 GROUP = IPv4Address("239.192.1.1")
 OTHER_GROUP = IPv4Address("239.192.1.2")

@@ -5,9 +5,10 @@ from __future__ import annotations
 from ipaddress import IPv4Address
 
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups
-from multicast_harness._internal.net.protocols.snooping_config import (
+
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.port_groups import RefusedGroups
+from _mcast.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
     HeaderCheck,
@@ -15,9 +16,8 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     SnoopingConfig,
     TopologyChange,
 )
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
-
+from _mcast.net.wire import membership
+from _mcast.net.wire.membership import GroupRecord, RecordReport, RecordType
 from tests.unit.net.protocols.switch_bench import PORTS, SWITCH, Bench, querier
 
 GROUPS = tuple(IPv4Address(f"239.192.1.{number}") for number in range(1, 4))

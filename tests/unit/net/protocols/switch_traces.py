@@ -17,16 +17,10 @@ from ipaddress import IPv4Address
 from itertools import groupby
 from operator import methodcaller
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, read
-from multicast_harness._internal.net.protocols.effects import (
-    Effect,
-    ForwardingMode,
-    Send,
-    SnoopingTable,
-    TableChange,
-)
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.membership import (
+from _mcast.net.protocols.dialect import Dialect, read
+from _mcast.net.protocols.effects import Effect, ForwardingMode, Send, SnoopingTable, TableChange
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.membership import (
     Address,
     GroupRecord,
     Leave,
@@ -36,7 +30,6 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
-
 from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, OTHER_GROUP, ROUTER, Bench
 
 Step = Callable[[Bench], object]

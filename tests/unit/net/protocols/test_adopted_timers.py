@@ -3,11 +3,11 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.last_hop_router import LastHopRouter
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.snooping_config import TopologyChange
-from multicast_harness._internal.net.wire.membership import Query
 
+from _mcast.net.protocols.last_hop_router import LastHopRouter
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.protocols.snooping_config import TopologyChange
+from _mcast.net.wire.membership import Query
 from support.tables import row
 from tests.unit.net.protocols.switch_bench import Bench, changes, querier, sent
 from tests.unit.net.protocols.switch_traces import frame_of, records

@@ -5,7 +5,8 @@ import math
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.deadlines import Deadlines, SmallDeadlines
+
+from _mcast.net.protocols.deadlines import Deadlines, SmallDeadlines
 
 keys = st.sampled_from("abcdefghijkl")
 times = st.integers(0, 20).map(float) | st.just(math.inf)

@@ -5,8 +5,9 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.election import MAX_OTHER_QUERIERS, ElectedQuerier, Election
+
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.election import MAX_OTHER_QUERIERS, ElectedQuerier, Election
 
 OWN = IPv4Address("10.0.0.5")
 LOWER, LOWEST, HIGHER = IPv4Address("10.0.0.2"), IPv4Address("10.0.0.1"), IPv4Address("10.0.0.9")

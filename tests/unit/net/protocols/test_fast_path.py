@@ -3,18 +3,11 @@
 import math
 
 import pytest
-from multicast_harness._internal.net.protocols.snooping_config import (
-    RelayTo,
-)
-from multicast_harness._internal.net.wire.membership import Leave, Report
 
+from _mcast.net.protocols.snooping_config import RelayTo
+from _mcast.net.wire.membership import Leave, Report
 from support.tables import row
-from tests.unit.net.protocols.switch_bench import (
-    GROUP,
-    Bench,
-    host,
-    querier,
-)
+from tests.unit.net.protocols.switch_bench import GROUP, Bench, host, querier
 from tests.unit.net.protocols.switch_traces import (
     event,
     frame_of,

@@ -3,13 +3,13 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Send
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.net.wire import igmp, membership, mld
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Send
+from _mcast.net.protocols.host_config import IgnoredQuery
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.protocols.snooping_config import HeaderCheck
+from _mcast.net.wire import igmp, membership, mld
 from tests.unit.net.protocols.switch_bench import HOST_MAC, SWITCH, Bench, changes, querier, said
 
 LOWER, HIGHER = IPv4Address("10.77.0.1"), IPv4Address("10.77.0.250")

@@ -5,16 +5,12 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import NO_CAUSE
-from multicast_harness._internal.net.protocols.effects import (
-    ForwardingMode,
-    SnoopingTable,
-    TableChange,
-    Unregistered,
-)
-from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
-from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, Lookup
-from multicast_harness._internal.net.wire.membership import Address
+
+from _mcast.net.protocols.causes import NO_CAUSE
+from _mcast.net.protocols.effects import ForwardingMode, SnoopingTable, TableChange, Unregistered
+from _mcast.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
+from _mcast.net.protocols.snooping_config import ForwardingSettings, Lookup
+from _mcast.net.wire.membership import Address
 
 
 @pytest.mark.parametrize("lookup", Lookup)

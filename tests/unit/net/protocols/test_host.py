@@ -6,24 +6,12 @@ import random
 from ipaddress import IPv4Address, ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    FilterMode,
-    MessageSeen,
-    SourceFilter,
-)
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.wire import igmp
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
 
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, MessageSeen, SourceFilter
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.wire import igmp
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
 from tests.unit.net.protocols.host_bench import (
     GROUP,
     OTHER,

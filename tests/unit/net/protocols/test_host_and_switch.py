@@ -8,12 +8,12 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.effects import Effect, Send
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo, SnoopingConfig
 
+from _mcast.net.protocols.effects import Effect, Send
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import RelayTo, SnoopingConfig
 from tests.unit.net.protocols.switch_bench import querier
 
 GROUPS = tuple(IPv4Address(f"239.192.1.{number}") for number in range(1, 4))

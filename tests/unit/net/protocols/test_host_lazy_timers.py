@@ -7,9 +7,9 @@ import math
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
-from multicast_harness._internal.net.wire.membership import Query
 
+from _mcast.net.protocols.effects import FilterMode, SourceFilter
+from _mcast.net.wire.membership import Query
 from tests.unit.net.protocols.host_bench import GROUP, OTHER_GROUP, HostBench
 
 groups = st.sampled_from([GROUP, OTHER_GROUP])

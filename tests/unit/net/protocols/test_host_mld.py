@@ -6,20 +6,13 @@ import random
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, MessageSeen, Send, SourceFilter
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.wire import mld
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import FilterMode, MessageSeen, Send, SourceFilter
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
+from _mcast.net.wire import mld
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
 from tests.unit.net.protocols.host_bench import OWN_MAC, ROUTER_MAC
 
 GROUP = IPv6Address("ff15::1")

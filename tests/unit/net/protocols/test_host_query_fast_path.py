@@ -5,10 +5,10 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, Send, SourceFilter
-from multicast_harness._internal.net.wire.membership import Message, Query, Report
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, Send, SourceFilter
+from _mcast.net.wire.membership import Message, Query, Report
 from tests.unit.net.protocols.host_bench import (
     GROUP,
     OTHER,

@@ -9,20 +9,20 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.dialect import (
+
+from _mcast.net.protocols.dialect import (
     Dialect,
     can_have_members,
     never_pruned,
     never_reported,
     source_specific,
 )
-from multicast_harness._internal.net.protocols.effects import Effect, MessageSeen, Send
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire import membership, pim
-from multicast_harness._internal.net.wire.membership import Query, RecordType, Report
-
+from _mcast.net.protocols.effects import Effect, MessageSeen, Send
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire import membership, pim
+from _mcast.net.wire.membership import Query, RecordType, Report
 from tests.unit.net.protocols.switch_bench import HOST_MAC, PORTS, Bench, said, sent
 from tests.unit.net.protocols.switch_strategies import configs, stories
 

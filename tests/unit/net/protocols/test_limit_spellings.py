@@ -1,7 +1,8 @@
 """A rate limit in a rule file equals the form in which iptables lists it."""
 
 import pytest
-from multicast_harness._internal.site.firewall import parse_rule_lines
+
+from _mcast_site.model.firewall import parse_rule_lines
 
 
 def matches(limit):

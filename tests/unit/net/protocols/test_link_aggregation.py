@@ -3,7 +3,8 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy, datagram_headers, hash_of
+
+from _mcast.net.protocols.link_aggregation import HashPolicy, datagram_headers, hash_of
 
 MACS = (bytes.fromhex("0200000000e3"), bytes.fromhex("0200000000a0"))
 OTHER_MACS = (MACS[0], bytes.fromhex("0200000000a1"))

@@ -3,9 +3,10 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening import formatting
-from multicast_harness._internal.net.protocols.listening.events import (
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening import formatting
+from _mcast.net.protocols.listening.events import (
     GroupLeft,
     GroupReported,
     MalformedReceived,
@@ -16,15 +17,9 @@ from multicast_harness._internal.net.protocols.listening.events import (
     RouterSeen,
     StreamStarted,
 )
-from multicast_harness._internal.net.protocols.listening.limits import (
-    MAX_HOSTS,
-    MAX_NETWORKS,
-    MAX_QUERIERS,
-    MAX_STREAMS,
-)
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.wire import pim
-
+from _mcast.net.protocols.listening.limits import MAX_HOSTS, MAX_NETWORKS, MAX_QUERIERS, MAX_STREAMS
+from _mcast.net.protocols.listening.listener import Listener
+from _mcast.net.wire import pim
 from tests.unit.net.protocols.listener_frames import ROUTER_MAC, datagram, leave, query, records, report
 
 G = ip_address("239.192.1.1")

@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.listening import data, formatting
-from multicast_harness._internal.net.protocols.listening.frames import read
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.wire import pcap
-from multicast_harness._internal.net.wire.ethernet import tagged
 
+from _mcast.net.protocols.listening import data, formatting
+from _mcast.net.protocols.listening.frames import read
+from _mcast.net.protocols.listening.listener import Listener
+from _mcast.net.wire import pcap
+from _mcast.net.wire.ethernet import tagged
 from tests.unit.net.protocols.listener_frames import HOST_MAC, datagram, leave, query, records, report
 
 GOOD = (

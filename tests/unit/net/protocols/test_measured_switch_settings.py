@@ -6,23 +6,16 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ForwardingMode, Send
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
-from multicast_harness._internal.net.wire import pim
-from multicast_harness._internal.net.wire.igmp import igmp_frame
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Message,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
-from multicast_harness._internal.net.wire.mld import mld_frame
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ForwardingMode, Send
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import FloodUntil, SnoopingConfig
+from _mcast.net.wire import pim
+from _mcast.net.wire.igmp import igmp_frame
+from _mcast.net.wire.membership import GroupRecord, Leave, Message, Query, RecordReport, RecordType, Report
+from _mcast.net.wire.mld import mld_frame
 
 PORTS = ("p1", "p2", "p3")
 GROUP, OTHER = IPv4Address("239.192.0.1"), IPv4Address("239.192.0.2")

@@ -7,15 +7,11 @@ after an unanswered leave. ``switch_traces`` describes the rows.
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.learning import MemberLearning
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness._internal.net.protocols.snooping_config import (
-    GroupLimit,
-    SnoopingConfig,
-    TopologyChange,
-)
-from multicast_harness._internal.net.wire.membership import RecordReport
 
+from _mcast.net.protocols.learning import MemberLearning
+from _mcast.net.protocols.port_groups import RefusedGroups, StaticGroup
+from _mcast.net.protocols.snooping_config import GroupLimit, SnoopingConfig, TopologyChange
+from _mcast.net.wire.membership import RecordReport
 from support.tables import row
 from tests.unit.net.protocols.switch_bench import GROUP, OTHER_GROUP, Bench, querier
 from tests.unit.net.protocols.switch_traces import (

@@ -8,10 +8,11 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
-from multicast_harness._internal.net.protocols.membership import MembershipTable, Queries
-from multicast_harness._internal.net.wire.membership import RecordType
+
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.effects import FilterMode, SourceFilter
+from _mcast.net.protocols.membership import MembershipTable, Queries
+from _mcast.net.wire.membership import RecordType
 
 GROUP, PORT = IPv4Address("239.192.1.1"), "p1"
 ENTRY = (GROUP, PORT)

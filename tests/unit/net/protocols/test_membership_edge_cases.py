@@ -1,8 +1,8 @@
 """Records and settings that the membership table must apply completely, or not at all."""
 
 import pytest
-from multicast_harness._internal.net.protocols.port_groups import StaticGroup
 
+from _mcast.net.protocols.port_groups import StaticGroup
 from support.tables import row
 from tests.unit.net.protocols.switch_bench import GROUP, OTHER_GROUP, querier
 from tests.unit.net.protocols.switch_traces import group_query, join, reconfigure, trace, v1, v3, wait

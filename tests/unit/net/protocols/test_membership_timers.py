@@ -7,10 +7,10 @@ and no report has followed. ``switch_traces`` describes the notation.
 import math
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.membership import CachedEntry, MembershipTable, Queries
-from multicast_harness._internal.net.wire.membership import RecordType
 
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.membership import CachedEntry, MembershipTable, Queries
+from _mcast.net.wire.membership import RecordType
 from support.tables import row
 from tests.unit.net.protocols.switch_bench import GROUP, OTHER_GROUP
 from tests.unit.net.protocols.switch_traces import addresses, format_trace

@@ -5,13 +5,13 @@ from __future__ import annotations
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import CauseKind
-from multicast_harness._internal.net.protocols.effects import ForwardingMode, SnoopingTable, Unregistered
-from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, SnoopingConfig
-from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
 
+from _mcast.net.protocols.causes import CauseKind
+from _mcast.net.protocols.effects import ForwardingMode, SnoopingTable, Unregistered
+from _mcast.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
+from _mcast.net.protocols.port_groups import RefusedGroups, StaticGroup
+from _mcast.net.protocols.snooping_config import ForwardingSettings, SnoopingConfig
+from _mcast.net.wire.membership import GroupRecord, RecordReport, RecordType
 from tests.unit.net.protocols.switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, sent_to
 
 STATIC = (StaticGroup(group=GROUP, port="p1"),)

@@ -3,11 +3,11 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.effects import Effect, MessageSeen, Send
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.wire import igmp, membership
-from multicast_harness._internal.net.wire.membership import RecordType
 
+from _mcast.net.protocols.effects import Effect, MessageSeen, Send
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.wire import igmp, membership
+from _mcast.net.wire.membership import RecordType
 from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, SWITCH, changes, querier, said, sent_to
 
 LOWER, HIGHER = IPv4Address("10.77.0.1"), IPv4Address("10.77.0.250")

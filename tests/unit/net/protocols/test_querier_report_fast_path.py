@@ -7,11 +7,11 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import MessageSeen
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.wire.membership import Leave, Query, RecordType, Report
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import MessageSeen
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.wire.membership import Leave, Query, RecordType, Report
 from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, OTHER_GROUP, SWITCH, host, querier, record
 
 groups = st.sampled_from([GROUP, OTHER_GROUP])

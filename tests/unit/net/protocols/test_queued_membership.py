@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Effect, TableChange
-from multicast_harness._internal.net.protocols.queued_membership import GroupQueue
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Address, Leave, Message, Report
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Effect, TableChange
+from _mcast.net.protocols.queued_membership import GroupQueue
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.membership import Address, Leave, Message, Report
 
 FIRST, SECOND = IPv4Address("239.192.0.1"), IPv4Address("239.192.0.2")
 GROUP6 = IPv6Address("ff15::1")

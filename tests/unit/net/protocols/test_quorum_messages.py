@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.net.protocols.quorum.connection import Connection
-from multicast_harness._internal.net.wire import quorum as wire
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.protocols.quorum.connection import Connection
+from _mcast.net.wire import quorum as wire
+from _mcast.net.wire.malformed import Malformed
 
 INFO = wire.NodeInfo(votes=1, expected_votes=3, device_votes=1, quorate=True, synchronised=(7, 12))
 MESSAGE = wire.DeviceMessage(wire.QuorumMessageType.MEMBERSHIP, (7, 12), (7, 9))

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
-from multicast_harness._internal.net.protocols.port_groups import StaticGroup
-from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType, Report
 
+from _mcast.net.protocols.effects import MessageSeen, Send
+from _mcast.net.protocols.port_groups import StaticGroup
+from _mcast.net.wire.membership import GroupRecord, RecordReport, RecordType, Report
 from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, Bench, host
 from tests.unit.net.protocols.switch_strategies import GROUPS, configs, play, ports, stories
 

@@ -3,8 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
-from multicast_harness._internal.net.protocols.quorum.settling import SettledQuorum, Voter
+
+from _mcast.net.protocols.quorum.config import QuorumConfig
+from _mcast.net.protocols.quorum.settling import SettledQuorum, Voter
 
 TWO = QuorumConfig(node_ids=(1, 2), votes=(1, 1), two_node=True)
 THREE = QuorumConfig(node_ids=(1, 2, 3), votes=(1, 1, 1))

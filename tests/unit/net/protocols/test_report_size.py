@@ -8,10 +8,10 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.report_size import reports
-from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.report_size import reports
+from _mcast.net.wire.membership import GroupRecord, RecordReport, RecordType
 from tests.unit.net.protocols.host_bench import HostBench
 
 ETHERNET = 14

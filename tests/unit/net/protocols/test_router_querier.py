@@ -6,13 +6,13 @@ Section numbers refer to RFC 3376. ``switch_traces`` describes the notation of t
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
-from multicast_harness._internal.net.protocols.election import Election
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.wire.membership import Leave, Query, RecordReport, Report
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import MessageSeen, Send
+from _mcast.net.protocols.election import Election
+from _mcast.net.protocols.host_config import IgnoredQuery
+from _mcast.net.protocols.querier import Querier
+from _mcast.net.wire.membership import Leave, Query, RecordReport, Report
 from support.tables import row
 from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, OTHER_GROUP, ZERO, querier
 from tests.unit.net.protocols.switch_traces import format_trace, frame_of, records

@@ -3,12 +3,12 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.effects import MessageSeen, Send, SnoopingTable, TableChange
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo
-from multicast_harness._internal.net.wire import igmp, ipv4, membership
-from multicast_harness._internal.net.wire.membership import RecordReport, RecordType
 
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.effects import MessageSeen, Send, SnoopingTable, TableChange
+from _mcast.net.protocols.snooping_config import RelayTo
+from _mcast.net.wire import igmp, ipv4, membership
+from _mcast.net.wire.membership import RecordReport, RecordType
 from tests.unit.net.protocols.switch_bench import (
     GROUP,
     HOST_MAC,

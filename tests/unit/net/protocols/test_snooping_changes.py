@@ -4,11 +4,11 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.effects import ForwardingMode, SnoopingTable, Unregistered
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
 
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.effects import ForwardingMode, SnoopingTable, Unregistered
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import FloodUntil, SnoopingConfig
 from tests.unit.net.protocols.switch_bench import (
     GROUP,
     PORTS,

@@ -7,21 +7,15 @@ Section numbers refer to RFC 4541. "Linux" and "Open vSwitch" mark the measured 
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import (
-    FloodUntil,
-    GroupLimit,
-    HeaderCheck,
-    RelayTo,
-    SnoopingConfig,
-)
-from multicast_harness._internal.net.wire import pim
-from multicast_harness._internal.net.wire.membership import Query, RecordReport, Report
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import MessageSeen, Send
+from _mcast.net.protocols.host_config import IgnoredQuery
+from _mcast.net.protocols.port_groups import RefusedGroups, StaticGroup
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import FloodUntil, GroupLimit, HeaderCheck, RelayTo, SnoopingConfig
+from _mcast.net.wire import pim
+from _mcast.net.wire.membership import Query, RecordReport, Report
 from support.tables import row
 from tests.unit.net.protocols.switch_bench import (
     GROUP,

@@ -8,13 +8,13 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.analysis.observations.causes import format_cause, parse_cause
-from multicast_harness._internal.net.protocols.causes import NO_CAUSE
-from multicast_harness._internal.net.protocols.effects import ForwardingMode, Send, SnoopingTable
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire import igmp, membership
 
+from _mcast.analysis.observations.causes import format_cause, parse_cause
+from _mcast.net.protocols.causes import NO_CAUSE
+from _mcast.net.protocols.effects import ForwardingMode, Send, SnoopingTable
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire import igmp, membership
 from tests.unit.net.protocols.switch_bench import HOST_MAC, PORTS, SWITCH, Bench, changes
 from tests.unit.net.protocols.switch_strategies import (
     GROUPS,

@@ -4,19 +4,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.effects import MessageSeen, SnoopingTable
-from multicast_harness._internal.net.protocols.router_ports import MAX_NEIGHBOURS
-from multicast_harness._internal.net.protocols.snooping_config import (
-    FloodUntil,
-    GroupLimit,
-    HeaderCheck,
-    RelayTo,
-    TopologyChange,
-)
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, membership
-from multicast_harness._internal.net.wire.membership import RecordType
 
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.effects import MessageSeen, SnoopingTable
+from _mcast.net.protocols.router_ports import MAX_NEIGHBOURS
+from _mcast.net.protocols.snooping_config import FloodUntil, GroupLimit, HeaderCheck, RelayTo, TopologyChange
+from _mcast.net.wire import ethernet, igmp, ipv4, membership
+from _mcast.net.wire.membership import RecordType
 from tests.unit.net.protocols.switch_bench import (
     GROUP,
     HOST_MAC,

@@ -4,16 +4,11 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    FilterMode,
-    SnoopingTable,
-    SourceFilter,
-)
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import RecordType
 
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SnoopingTable, SourceFilter
+from _mcast.net.wire import membership
+from _mcast.net.wire.membership import RecordType
 from tests.unit.net.protocols.switch_bench import (
     GROUP,
     OTHER_GROUP,

@@ -5,10 +5,10 @@ from __future__ import annotations
 from ipaddress import IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import MessageSeen
-from multicast_harness._internal.net.wire.membership import Leave, Query, RecordType, Report
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import MessageSeen
+from _mcast.net.wire.membership import Leave, Query, RecordType, Report
 from tests.unit.net.protocols.switch_bench import GROUP, ROUTER, Bench, querier, sent_to
 
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.protocols.storm_control import PortLimit, TokenBucket
+
+from _mcast.net.protocols.snooping import SnoopingSwitch
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.protocols.storm_control import PortLimit, TokenBucket
 
 
 def passed(rate_per_s: float, comes_s: float, seconds: float) -> int:

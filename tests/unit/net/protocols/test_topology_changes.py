@@ -1,30 +1,13 @@
 """The reaction of a snooping switch to a spanning tree topology change (RFC 4541 section 2.1.1 (4))."""
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
-from multicast_harness._internal.net.protocols.snooping_config import (
-    FloodUntil,
-    SnoopingConfig,
-    TopologyChange,
-)
 
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import MessageSeen, Send
+from _mcast.net.protocols.snooping_config import FloodUntil, SnoopingConfig, TopologyChange
 from support.tables import row
-from tests.unit.net.protocols.switch_bench import (
-    SWITCH,
-    SWITCH_MAC,
-    ZERO,
-    Bench,
-    querier,
-)
-from tests.unit.net.protocols.switch_traces import (
-    event,
-    group_query,
-    join,
-    query,
-    trace,
-    wait,
-)
+from tests.unit.net.protocols.switch_bench import SWITCH, SWITCH_MAC, ZERO, Bench, querier
+from tests.unit.net.protocols.switch_traces import event, group_query, join, query, trace, wait
 
 COLUMNS = ("settings", "given", "when", "expected")
 OWN = {"querier": querier()}

@@ -3,8 +3,8 @@
 import socket
 import struct
 
-from multicast_harness._internal.net.sockets import interfaces as module
-from multicast_harness._internal.net.sockets.interfaces import LocalInterface, interfaces, upper_interfaces
+from _mcast.net.sockets import interfaces as module
+from _mcast.net.sockets.interfaces import LocalInterface, interfaces, upper_interfaces
 
 
 def attribute(kind, value):

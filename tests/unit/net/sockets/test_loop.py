@@ -3,8 +3,9 @@
 import os
 
 import pytest
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.loop import Loop
+
+from _mcast.errors import LabError
+from _mcast.net.sockets.loop import Loop
 
 
 @pytest.fixture

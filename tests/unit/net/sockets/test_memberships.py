@@ -2,7 +2,7 @@
 
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.sockets.memberships import memberships, parse_igmp, parse_igmp6
+from _mcast.net.sockets.memberships import memberships, parse_igmp, parse_igmp6
 
 IGMP = """\
 Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter

@@ -6,7 +6,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.net.sockets import system_calls
+
+from _mcast.net.sockets import system_calls
 
 
 @pytest.fixture(autouse=True)

@@ -2,8 +2,8 @@
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, ipv6, mld
 
+from _mcast.net.wire import ethernet, igmp, ipv4, ipv6, mld
 from tests.unit.net.wire.scapy_messages import built, read, rebuilt
 from tests.unit.net.wire.wire_messages import ADDRESSES_V4, ADDRESSES_V6, IGMP_MESSAGES, MLD_MESSAGES
 

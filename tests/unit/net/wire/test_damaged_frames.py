@@ -5,11 +5,11 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv6, mld, pim
-from multicast_harness._internal.net.wire.checksum import pseudo_header, with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import ControlFrame, Query, Report
 
+from _mcast.net.wire import ethernet, igmp, ipv6, mld, pim
+from _mcast.net.wire.checksum import pseudo_header, with_checksum
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import ControlFrame, Query, Report
 from tests.unit.net.wire.wire_messages import ADDRESSES_V4, ADDRESSES_V6, IGMP_MESSAGES, MLD_MESSAGES
 
 MAC = bytes.fromhex("52cccccccc03")

@@ -4,9 +4,10 @@ import struct
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.net.wire import ipv4
-from multicast_harness._internal.net.wire.datagrams import DatagramAssembler
 from scapy.layers.inet6 import UDP, IPv6, IPv6ExtHdrDestOpt, IPv6ExtHdrHopByHop, PadN
+
+from _mcast.net.wire import ipv4
+from _mcast.net.wire.datagrams import DatagramAssembler
 
 
 def fragment(offset, length, *, has_more):

@@ -3,8 +3,9 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire.discovery import MINIMUM_SIZE, DiscoveryMessage, pack, parse
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.wire.discovery import MINIMUM_SIZE, DiscoveryMessage, pack, parse
+from _mcast.net.wire.malformed import Malformed
 
 
 @given(st.booleans(), st.integers(0, 2**32 - 1), st.integers(MINIMUM_SIZE, 2000))

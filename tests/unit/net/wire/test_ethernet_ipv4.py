@@ -7,9 +7,10 @@ from ipaddress import IPv4Address, ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, mld, pim
-from multicast_harness._internal.net.wire.checksum import checksum
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.wire import ethernet, igmp, ipv4, mld, pim
+from _mcast.net.wire.checksum import checksum
+from _mcast.net.wire.malformed import Malformed
 
 addresses = st.integers(0, 0xFFFFFFFF).map(IPv4Address)
 packets = st.builds(

@@ -5,16 +5,10 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 import pytest
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, mld, pim
-from multicast_harness._internal.net.wire.frame_text import text
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
+
+from _mcast.net.wire import ethernet, igmp, ipv4, mld, pim
+from _mcast.net.wire.frame_text import text
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
 
 MAC = bytes.fromhex("020000000001")
 HERE, GROUP = IPv4Address("10.0.0.1"), IPv4Address("239.1.1.1")

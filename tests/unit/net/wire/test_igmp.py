@@ -5,10 +5,11 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, igmp
-from multicast_harness._internal.net.wire.checksum import with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import (
+
+from _mcast.net.wire import ethernet, igmp
+from _mcast.net.wire.checksum import with_checksum
+from _mcast.net.wire.malformed import Malformed, UnknownType
+from _mcast.net.wire.membership import (
     ControlFrame,
     GroupRecord,
     Leave,
@@ -17,7 +18,6 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
-
 from tests.unit.net.wire.wire_messages import ADDRESSES_V4, IGMP_MESSAGES
 
 GROUP = IPv4Address("239.192.1.1")

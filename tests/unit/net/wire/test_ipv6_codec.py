@@ -5,8 +5,9 @@ from ipaddress import IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ipv6
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.wire import ipv6
+from _mcast.net.wire.malformed import Malformed
 
 addresses = st.integers(0, 2**128 - 1).map(IPv6Address)
 packets = st.builds(

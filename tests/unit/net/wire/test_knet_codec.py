@@ -4,8 +4,9 @@ import contextlib
 import random
 
 import pytest
-from multicast_harness._internal.net.wire import knet
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.wire import knet
+from _mcast.net.wire.malformed import Malformed
 
 PLAIN = knet.Crypto.named("none", "none")
 AES = knet.Crypto.named("aes256", "sha256")

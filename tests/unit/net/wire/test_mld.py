@@ -5,18 +5,11 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, ipv6, mld
-from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header, with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
 
+from _mcast.net.wire import ethernet, ipv6, mld
+from _mcast.net.wire.checksum import checksum, pseudo_header, with_checksum
+from _mcast.net.wire.malformed import Malformed, UnknownType
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
 from tests.unit.net.wire.wire_messages import ADDRESSES_V6, MLD_MESSAGES
 
 GROUP = IPv6Address("ff15::db8:1")

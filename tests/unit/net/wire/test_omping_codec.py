@@ -6,9 +6,10 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import omping, pcap, tlv
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
+
+from _mcast.net.wire import omping, pcap, tlv
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
 
 CAPTURE = Path(__file__).parent / "captures" / "omping-3-nodes.pcap"
 GROUP = IPv4Address("232.43.211.234")

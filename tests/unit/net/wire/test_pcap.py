@@ -6,8 +6,9 @@ import struct
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import pcap
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.wire import pcap
+from _mcast.net.wire.malformed import Malformed
 
 frames = st.lists(st.tuples(st.binary(max_size=80), st.integers(0, 2**31 - 1), st.integers(0, 999_999)))
 

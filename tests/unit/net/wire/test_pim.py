@@ -6,10 +6,10 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, ipv4, pim
-from multicast_harness._internal.net.wire.checksum import with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed
 
+from _mcast.net.wire import ethernet, ipv4, pim
+from _mcast.net.wire.checksum import with_checksum
+from _mcast.net.wire.malformed import Malformed
 from tests.unit.net.wire.wire_messages import ADDRESSES_V4, ADDRESSES_V6
 
 MAC = bytes.fromhex("52cccccccc0d")

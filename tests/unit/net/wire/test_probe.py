@@ -3,8 +3,9 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import probe
-from multicast_harness._internal.net.wire.malformed import Malformed
+
+from _mcast.net.wire import probe
+from _mcast.net.wire.malformed import Malformed
 
 u16 = st.integers(0, 2**16 - 1)
 

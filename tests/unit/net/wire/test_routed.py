@@ -5,10 +5,11 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
-from multicast_harness._internal.net.wire.ethernet import EthernetFrame
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.routed import destination_and_hops, forwarded
+
+from _mcast.net.wire import ethernet, ipv4, ipv6
+from _mcast.net.wire.ethernet import EthernetFrame
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.routed import destination_and_hops, forwarded
 
 SENDER, ROUTER = bytes.fromhex("020000000001"), bytes.fromhex("020a00000002")
 UDP = 17

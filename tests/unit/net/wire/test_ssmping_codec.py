@@ -9,15 +9,10 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire import ethernet, ipv4, pcap, ssmping
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.ssmping import (
-    MAX_SIZE,
-    SERVER_VERSION,
-    Echo,
-    RequestOptions,
-    SsmpingRequest,
-)
+
+from _mcast.net.wire import ethernet, ipv4, pcap, ssmping
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.ssmping import MAX_SIZE, SERVER_VERSION, Echo, RequestOptions, SsmpingRequest
 
 CAPTURE = Path(__file__).parent / "captures" / "ssmping-and-asmping.pcap"
 PORT = (4321).to_bytes(2, "big")

@@ -3,7 +3,8 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire.timecode import LONG, SHORT, whole_units
+
+from _mcast.net.wire.timecode import LONG, SHORT, whole_units
 
 
 @pytest.mark.parametrize(

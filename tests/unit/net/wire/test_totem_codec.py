@@ -4,9 +4,10 @@ import random
 from contextlib import suppress
 
 import pytest
-from multicast_harness._internal.net.wire import totem
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.totem import (
+
+from _mcast.net.wire import totem
+from _mcast.net.wire.malformed import Malformed, UnknownType
+from _mcast.net.wire.totem import (
     CommitToken,
     HoldCancel,
     Join,

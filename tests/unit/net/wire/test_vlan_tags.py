@@ -3,7 +3,8 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire.ethernet import tagged, untagged
+
+from _mcast.net.wire.ethernet import tagged, untagged
 
 FRAME = bytes(range(12)) + b"\x08\0payload"
 

@@ -4,15 +4,9 @@ from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
 from hypothesis import strategies as st
-from multicast_harness._internal.net.wire.membership import (
-    GroupRecord,
-    Leave,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
-from multicast_harness._internal.net.wire.timecode import LONG, SHORT
+
+from _mcast.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
+from _mcast.net.wire.timecode import LONG, SHORT
 
 ADDRESSES_V4 = st.integers(0, 2**32 - 1).map(IPv4Address)
 ADDRESSES_V6 = st.integers(0, 2**128 - 1).map(IPv6Address)

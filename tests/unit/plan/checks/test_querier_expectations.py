@@ -6,17 +6,11 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import (
-    UNBOUNDED,
-    Expectation,
-    ExpectQueries,
-    ExpectSilence,
-    ExpectTables,
-    Plan,
-)
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import UNBOUNDED, Expectation, ExpectQueries, ExpectSilence, ExpectTables, Plan
 
 SCENARIO = """\
 scenario: who asks

@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import ExpectTables, Plan
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.values import split_vlan
-from multicast_harness._internal.testing.what_if.paths import parse
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import ExpectTables, Plan
+from _mcast.scenario.loader import load
+from _mcast.scenario.values import split_vlan
+from _mcast.testing.what_if.paths import parse
 
 SCENARIO = """\
 scenario: names with dots

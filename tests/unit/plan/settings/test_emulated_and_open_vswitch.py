@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.profiles import DataPlane
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
+from _mcast.scenario.profiles import DataPlane
 
 TEXT = """\
 scenario: A title

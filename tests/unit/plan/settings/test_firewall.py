@@ -5,11 +5,12 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.serialize.text import describe
-from multicast_harness._internal.plan.settings.firewall import read_rules, replace_typographic_characters
+
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.serialize.text import describe
+from _mcast.plan.settings.firewall import read_rules, replace_typographic_characters
 
 MULTICAST = "-A INPUT -m addrtype --dst-type MULTICAST -j ACCEPT"
 PORTS = "-A INPUT -p udp -m state --state NEW -m multiport --dports 5404,5405 -j ACCEPT"

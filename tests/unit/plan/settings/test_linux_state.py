@@ -3,13 +3,14 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.model.limits import refusals
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.plan.types.model import Plan
+
+from _mcast.engine.model.limits import refusals
+from _mcast.engine.runner import plan_file
+from _mcast.engine.runner.scenario_copy import scenario_copy
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.serialize.text import digest
+from _mcast.plan.types.model import Plan
 
 
 def scenario(node: str = "", step: str = "") -> str:

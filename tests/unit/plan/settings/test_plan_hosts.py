@@ -8,21 +8,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.engine.common.forged_frames import frame_of
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.net.wire import igmp, mld, pim
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.settings.hosts import (
-    LearningCertainty,
-    count_initial_groups,
-    learning_certainty,
-)
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch
-from multicast_harness._internal.scenario.profiles import DataPlane
+
+from _mcast.engine.common.forged_frames import frame_of
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import HeaderCheck
+from _mcast.net.wire import igmp, mld, pim
+from _mcast.net.wire.membership import Query
+from _mcast.plan.build import build_all
+from _mcast.plan.settings.hosts import LearningCertainty, count_initial_groups, learning_certainty
+from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
+from _mcast.scenario.profiles import DataPlane
 
 GOLDEN = Path(__file__).parents[3] / "golden" / "hosts" / "in.scenario.yaml"
 GOLDEN6 = GOLDEN.parents[1] / "hosts6" / "in.scenario.yaml"

@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Plan
+from _mcast.scenario import profiles
+from _mcast.scenario.loader import load
 
 Times = tuple[float, int, float, int]
 """Startup interval and count, other-querier interval, last member query count."""

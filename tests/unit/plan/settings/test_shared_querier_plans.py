@@ -1,10 +1,11 @@
 """Planning of Linux bridges whose VLANs share one querier state."""
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 SHARED = "vlans: [10, 20], vlan_snooping: off"
 

@@ -8,12 +8,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import bridge_options
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness._internal.net.protocols.snooping_config import (
+
+from _mcast.engine.netns.switches.kernel_bridge import bridge_options
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import IgnoredQuery
+from _mcast.net.protocols.port_groups import RefusedGroups, StaticGroup
+from _mcast.net.protocols.snooping_config import (
     GroupLimit,
     HeaderCheck,
     Lookup,
@@ -21,12 +22,12 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     SnoopingConfig,
     TopologyChange,
 )
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.serialize.text import describe
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.loader import load
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.plan.build import build
+from _mcast.plan.serialize.text import describe
+from _mcast.plan.types.model import Plan
+from _mcast.scenario import profiles
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: settings of a switch

@@ -1,9 +1,10 @@
 """The link monitors of active-backup bonds: updelay, downdelay, primary_reselect and the ARP monitor."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import ActionKind
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import ActionKind
 
 SCENARIO = """\
     scenario: a bond on two access switches

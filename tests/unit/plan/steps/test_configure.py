@@ -5,14 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.types.disconnections import DisconnectionKind
+from _mcast.plan.types.model import ActionKind
+from _mcast.scenario.loader import load
 
 FILE = Path("configure.scenario.yaml")
 SCENARIO = """\

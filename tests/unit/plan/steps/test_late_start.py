@@ -5,11 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Cast, Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
 
 SCENARIO = """\
 scenario: some start later

@@ -1,8 +1,9 @@
 """Bonds that are one port of their switch: what happens to their cables, and which frames that concerns."""
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import End
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import End
 
 SCENARIO = """\
     scenario: nodes with an aggregated link

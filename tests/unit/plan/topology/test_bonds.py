@@ -1,8 +1,9 @@
 """Nodes with a bond: its cables in the plan, and which of them carries as links go down and come up."""
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.model import ActionKind
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.model import ActionKind
 
 SCENARIO = """\
     scenario: a node on two switches

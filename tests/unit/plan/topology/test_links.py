@@ -5,13 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.network.relay_limits import MAX_FRAMES_PER_SECOND, refusals
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.scenario.unsupported import PARTITION
+
+from _mcast.engine.netns.network.relay_limits import MAX_FRAMES_PER_SECOND, refusals
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.types.impairment import FrameKind, Impairment
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import load
+from _mcast.scenario.unsupported import PARTITION
 
 SCENARIO = """\
 scenario: cables

@@ -1,11 +1,12 @@
 """Planning of live ports, direct cables and native spanning trees."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.types.filtering import link_filters
-from multicast_harness._internal.plan.types.model import ActionKind
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.netns import NetnsBackend
+from _mcast.errors import ScenarioError
+from _mcast.plan.types.filtering import link_filters
+from _mcast.plan.types.model import ActionKind
 
 SCENARIO = """\
 scenario: A Linux host on an MLAG pair

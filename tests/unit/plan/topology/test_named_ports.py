@@ -3,16 +3,17 @@
 import re
 
 import pytest
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.cli.shared.selection import resolve_captures
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.serialize.text import describe
-from multicast_harness._internal.plan.topology.separation import find_separating_faults
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.reporting.diagram.devices import devices_of
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.cli import execute
+from _mcast.cli.shared.selection import resolve_captures
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.serialize.text import describe
+from _mcast.plan.topology.separation import find_separating_faults
+from _mcast.plan.types.model import ActionKind
+from _mcast.reporting.diagram.devices import devices_of
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: named ports

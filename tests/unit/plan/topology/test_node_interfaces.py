@@ -3,9 +3,10 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.topology.next_hops import Routes
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.topology.next_hops import Routes
 
 TWO_LEGS = """\
     scenario: a node with two interfaces

@@ -7,13 +7,14 @@ from ipaddress import IPv4Address, IPv6Address, IPv6Network
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.resolve import addresses6
-from multicast_harness._internal.plan.serialize.text import describe
-from multicast_harness._internal.plan.types.model import ActionKind, Plan
+
+from _mcast.engine.runner import plan_file
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build_all
+from _mcast.plan.resolve import addresses6
+from _mcast.plan.serialize.text import describe
+from _mcast.plan.types.model import ActionKind, Plan
 
 BASE = """\
 scenario: IPv6

@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.build import build, build_all
-from multicast_harness._internal.plan.serialize.text import describe
-from multicast_harness._internal.plan.types.model import Action, ActionKind, End, Plan
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.build import build, build_all
+from _mcast.plan.serialize.text import describe
+from _mcast.plan.types.model import Action, ActionKind, End, Plan
+from _mcast.scenario.loader import load
 
 HEAD = "scenario: A title\nsource: RFC 4541\nspeed: 1\nduration: 100s\n"
 TRAFFIC = "traffic: {totem: {group: 239.192.0.1, rate: 1/s}}\n"

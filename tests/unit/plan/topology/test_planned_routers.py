@@ -3,9 +3,10 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
-from multicast_harness._internal.plan.types.routing import Routing
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.topology.next_hops import NextHops, Routes
+from _mcast.plan.types.routing import Routing
 
 SCENARIO = """\
     scenario: three networks in a row

@@ -1,7 +1,8 @@
 """VXLANs in the plan: a switch, its cables, and the membership of the hypervisors."""
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
+
+from _mcast.errors import ScenarioError
 
 SCENARIO = """\
     scenario: guests on two hypervisors

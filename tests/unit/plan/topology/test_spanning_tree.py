@@ -8,12 +8,13 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import TopologyChange
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.topology.spanning_tree import Change, SpanningTree, TreeSettings, tree
-from multicast_harness._internal.plan.types.model import ActionKind, Plan
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import TopologyChange
+from _mcast.plan.build import build
+from _mcast.plan.topology.spanning_tree import Change, SpanningTree, TreeSettings, tree
+from _mcast.plan.types.model import ActionKind, Plan
+from _mcast.scenario.loader import load
 
 RING = (("sw1", "sw2"), ("sw2", "sw3"), ("sw1", "sw3"))
 SWITCHES = ("sw1", "sw2", "sw3")

@@ -1,13 +1,14 @@
 """Plain hosts get connected subnets and routes through gateways, and host routes only without a subnet."""
 
 import pytest
+
+from _mcast.engine.model.limits import refusals
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.live_steps import LiveScenario
+from _mcast.plan.neighbours import has_plain_hosts
+from _mcast.plan.topology.static_routes import StaticRoutes
 from multicast_harness import scenario_from_data
-from multicast_harness._internal.engine.model.limits import refusals
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.plan.neighbours import has_plain_hosts
-from multicast_harness._internal.plan.topology.static_routes import StaticRoutes
 
 
 def nics(*places):

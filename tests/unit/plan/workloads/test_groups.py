@@ -6,10 +6,11 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import ActionKind, ExpectDelivery, Plan
-from multicast_harness._internal.scenario.groups import MAX_GROUPS, parse_groups
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import ActionKind, ExpectDelivery, Plan
+from _mcast.scenario.groups import MAX_GROUPS, parse_groups
 
 SCENARIO = """\
 scenario: several groups

@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
+
+from _mcast.errors import ScenarioError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.shared_sockets import find_socket_sharing_streams
 
 FILE = """\
 scenario: a limit

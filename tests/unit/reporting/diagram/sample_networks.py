@@ -1,7 +1,7 @@
 """The networks that the tests of diagrams draw."""
 
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 TITLE = 'a "b" <script>&amp; ]]> \\'
 NETWORKS = {

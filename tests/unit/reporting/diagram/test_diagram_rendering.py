@@ -5,11 +5,11 @@ from itertools import combinations, pairwise
 from xml.etree import ElementTree as ET
 
 import pytest
-from multicast_harness._internal.reporting.diagram.drawio import drawio
-from multicast_harness._internal.reporting.diagram.graphviz import dot
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.diagram.svg import svg
 
+from _mcast.reporting.diagram.drawio import drawio
+from _mcast.reporting.diagram.graphviz import dot
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.diagram.svg import svg
 from tests.unit.reporting.diagram.sample_networks import NETWORKS, TITLE, plan_of
 
 

@@ -4,11 +4,11 @@ from itertools import combinations, pairwise
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.diagram.layout import lay_out
-from multicast_harness._internal.reporting.diagram.sizes import LINE_HEIGHT, text_width
-from multicast_harness._internal.scenario.loader import load
 
+from _mcast.plan.build import build
+from _mcast.reporting.diagram.layout import lay_out
+from _mcast.reporting.diagram.sizes import LINE_HEIGHT, text_width
+from _mcast.scenario.loader import load
 from tests.unit.reporting.diagram.sample_networks import NETWORKS, plan_of
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios"

@@ -4,14 +4,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, Igmp, Mode, TableUpdate
-from multicast_harness._internal.analysis.verdicts.judge import judge
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import ExpectDelivery, ExpectTables
-from multicast_harness._internal.reporting.text import as_json, render, summary_line
 
+from _mcast.analysis.observations.causes import parse_cause
+from _mcast.analysis.observations.model import HostDisturbance, Igmp, Mode, TableUpdate
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.by_protocol import ByProtocol
+from _mcast.plan.types.model import ExpectDelivery, ExpectTables
+from _mcast.reporting.text import as_json, render, summary_line
 from support.fakes.factory import GROUP, before, everything, nothing, plan, run, subject, traffic, where
 
 GOLDEN = Path(__file__).parent / "golden"

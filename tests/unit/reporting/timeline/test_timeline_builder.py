@@ -4,12 +4,13 @@ import itertools
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Reception, Status
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.timeline.model import LaneKind, RunTimeline, TimelineEventKind
+
+from _mcast.analysis.verdicts.model import Reception, Status
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build_all
+from _mcast.plan.types.model import Plan
+from _mcast.reporting.timeline.builder import build_timeline
+from _mcast.reporting.timeline.model import LaneKind, RunTimeline, TimelineEventKind
 
 NOBODY_ASKS = """\
 scenario: Nobody asks

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from multicast_harness._internal.reporting.timeline.model import RunTimeline, TimelineEvent, TimelineEventKind
-from multicast_harness._internal.reporting.tui.keyboard import Key, parse_keys
-from multicast_harness._internal.reporting.tui.lines import Lines
-from multicast_harness._internal.reporting.tui.watch import Player, pace_for
+from _mcast.reporting.timeline.model import RunTimeline, TimelineEvent, TimelineEventKind
+from _mcast.reporting.tui.keyboard import Key, parse_keys
+from _mcast.reporting.tui.lines import Lines
+from _mcast.reporting.tui.watch import Player, pace_for
 
 LOST = TimelineEvent(at_s=40.0, lane="n1", kind=TimelineEventKind.LOST, text="no longer hears totem")
 STORY = RunTimeline(

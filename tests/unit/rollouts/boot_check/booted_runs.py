@@ -5,17 +5,16 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from types import SimpleNamespace
 
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.rollouts.boot_check import scripts
-from multicast_harness._internal.rollouts.boot_check.disks import DiskFile, HostDisks
-from multicast_harness._internal.rollouts.boot_check.measurement import BootMeasurement
-from multicast_harness._internal.rollouts.boot_check.scenario import Period
-
+from _mcast.analysis.observations.boots import BootError
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.rollouts.boot_check import scripts
+from _mcast_site.rollouts.boot_check.disks import DiskFile, HostDisks
+from _mcast_site.rollouts.boot_check.measurement import BootMeasurement
+from _mcast_site.rollouts.boot_check.scenario import Period
 from support.changes.booted_changes import RULES, write_cluster
 
 OLD, RELOADED, REBOOTED, _ = BootStage

@@ -5,9 +5,10 @@ import subprocess
 from pathlib import PurePosixPath
 
 import pytest
-from multicast_harness._internal.rollouts.boot_check import scripts
-from multicast_harness._internal.rollouts.boot_check.command_trace import HostTrace, without_marks
-from multicast_harness._internal.rollouts.boot_check.disks import DiskFile, HostDisks
+
+from _mcast_site.rollouts.boot_check import scripts
+from _mcast_site.rollouts.boot_check.command_trace import HostTrace, without_marks
+from _mcast_site.rollouts.boot_check.disks import DiskFile, HostDisks
 
 HOOK = "/etc/network/if-up.d/local"
 HELPER = "/usr/local/sbin/helper"

@@ -1,8 +1,10 @@
 """The boot of OLD is the control that decides what the boot of NEW shows. Each row is one case."""
 
 import pytest
-from multicast_harness._internal.rollouts.boot_check import control
-from multicast_harness._internal.rollouts.boot_check.control import (
+
+from _mcast_site.model.scripts.boot_files import Reach
+from _mcast_site.rollouts.boot_check import control
+from _mcast_site.rollouts.boot_check.control import (
     FileFacts,
     GapCase,
     GapFacts,
@@ -11,7 +13,6 @@ from multicast_harness._internal.rollouts.boot_check.control import (
     RunFacts,
     Scope,
 )
-from multicast_harness._internal.site.scripts.boot_files import Reach
 
 WORKS, BROKEN, UNKNOWN = Measured.WORKS, Measured.BROKEN, Measured.UNKNOWN
 HOLDS, REPAIRED, REGRESSION = NeedCase.HOLDS, NeedCase.REPAIRED, NeedCase.REGRESSION

@@ -4,19 +4,19 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.rollouts.boot_check import gaps
-from multicast_harness._internal.rollouts.boot_check.control import Scope
-from multicast_harness._internal.rollouts.boot_check.disks import read_disks
-from multicast_harness._internal.rollouts.boot_check.pinned_cards import applied_pins, renamed_cards
-from multicast_harness._internal.rollouts.boot_check.system_additions import (
+
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.rollouts.boot_check import gaps
+from _mcast_site.rollouts.boot_check.control import Scope
+from _mcast_site.rollouts.boot_check.disks import read_disks
+from _mcast_site.rollouts.boot_check.pinned_cards import applied_pins, renamed_cards
+from _mcast_site.rollouts.boot_check.system_additions import (
     add_system_files,
     disables_firewall,
     system_assumptions,
 )
-
 from support.scenarios.booted_sites import corosync_conf
 from support.tables import row
 from tests.unit.rollouts.boot_check.booted_runs import INTERFACES, SCRIPT, host_disks, read_cluster

@@ -5,14 +5,14 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.rollouts.boot_check import gaps, scripts
-from multicast_harness._internal.rollouts.boot_check.control import Scope
-from multicast_harness._internal.rollouts.boot_check.disks import DiskFile, HostDisks
-from multicast_harness._internal.rollouts.boot_check.failures import BootFailure, new_errors
-from multicast_harness._internal.rollouts.boot_check.side_effects import changes_paths, state_findings
-from multicast_harness._internal.site.scripts.boot_files import Reach
 
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.model.scripts.boot_files import Reach
+from _mcast_site.rollouts.boot_check import gaps, scripts
+from _mcast_site.rollouts.boot_check.control import Scope
+from _mcast_site.rollouts.boot_check.disks import DiskFile, HostDisks
+from _mcast_site.rollouts.boot_check.failures import BootFailure, new_errors
+from _mcast_site.rollouts.boot_check.side_effects import changes_paths, state_findings
 from support.changes.booted_changes import CLOSED, RULES
 from support.scenarios.booted_sites import bridge
 from support.tables import row

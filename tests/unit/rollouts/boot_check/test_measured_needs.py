@@ -3,11 +3,11 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.health.measurement import RunHealth
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.rollouts.boot_check import measurement
-from multicast_harness._internal.site.cluster import Transport
 
+from _mcast.config.cluster import Transport
+from _mcast_site.health.measurement import RunHealth
+from _mcast_site.health.symptom import Symptom, View
+from _mcast_site.rollouts.boot_check import measurement
 from support.tables import row
 from tests.unit.rollouts.boot_check.booted_runs import PERIODS, REBOOTED, BootedRun
 

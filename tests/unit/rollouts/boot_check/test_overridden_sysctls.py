@@ -1,8 +1,9 @@
 """A changed sysctl is not tested if a stand-in for Proxmox VE overrides it."""
 
 import pytest
-from multicast_harness._internal.rollouts.boot_check.disks import DiskFile, HostDisks
-from multicast_harness._internal.rollouts.boot_check.system_additions import overridden_sysctls
+
+from _mcast_site.rollouts.boot_check.disks import DiskFile, HostDisks
+from _mcast_site.rollouts.boot_check.system_additions import overridden_sysctls
 
 STAND_INS = {
     "/usr/lib/sysctl.d/10-pve.conf": DiskFile(b"net.ipv4.igmp_link_local_mcast_reports = 0\n"),

@@ -1,9 +1,9 @@
 """A change whose effect depends on the release of Debian is a gap, unless the user selects the image."""
 
 import pytest
-from multicast_harness._internal.rollouts.boot_check.control import Scope
-from multicast_harness._internal.rollouts.boot_check.image_choice import release_gaps
 
+from _mcast_site.rollouts.boot_check.control import Scope
+from _mcast_site.rollouts.boot_check.image_choice import release_gaps
 from support.tables import row
 from tests.unit.rollouts.boot_check.booted_runs import host_disks, read_cluster
 

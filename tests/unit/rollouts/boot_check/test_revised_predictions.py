@@ -4,22 +4,22 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.acceptance import AcceptArgument
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, EndangeredNeed, Unverified
-from multicast_harness._internal.changes.change_check.needs_check import NeedChange, NeedsComparison
-from multicast_harness._internal.rollouts.boot_check import findings, scripts
-from multicast_harness._internal.rollouts.boot_check.command_trace import HostTrace
-from multicast_harness._internal.rollouts.boot_check.control import Scope
-from multicast_harness._internal.rollouts.boot_check.disks import DiskFile
-from multicast_harness._internal.rollouts.boot_check.evaluation import BootEvaluation
-from multicast_harness._internal.rollouts.boot_check.gaps import Gap
-from multicast_harness._internal.rollouts.boot_check.rehearsals import is_booted_repair, with_boot
-from multicast_harness._internal.rollouts.boot_check.skipped_commands import SAME_CONDITIONS
-from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
-from multicast_harness._internal.site.scripts.boot_files import Reach
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.acceptance import AcceptArgument
+from _mcast_site.changes.change_check.check_result import CheckResult
+from _mcast_site.changes.change_check.line_diff import BootDoubt, EndangeredNeed, Unverified
+from _mcast_site.changes.change_check.needs_check import NeedChange, NeedsComparison
+from _mcast_site.model.scripts.boot_files import Reach
+from _mcast_site.rollouts.boot_check import findings, scripts
+from _mcast_site.rollouts.boot_check.command_trace import HostTrace
+from _mcast_site.rollouts.boot_check.control import Scope
+from _mcast_site.rollouts.boot_check.disks import DiskFile
+from _mcast_site.rollouts.boot_check.evaluation import BootEvaluation
+from _mcast_site.rollouts.boot_check.gaps import Gap
+from _mcast_site.rollouts.boot_check.rehearsals import is_booted_repair, with_boot
+from _mcast_site.rollouts.boot_check.skipped_commands import SAME_CONDITIONS
+from _mcast_site.rollouts.rehearsal.result import Rehearsal
 from support.scenarios.booted_sites import corosync_conf
 from support.tables import row
 from tests.unit.rollouts.boot_check.booted_runs import (

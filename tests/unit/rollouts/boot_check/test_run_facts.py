@@ -3,15 +3,16 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.rollouts.boot_check import evaluation, side_effects
-from multicast_harness._internal.rollouts.boot_check.command_trace import HostTrace
-from multicast_harness._internal.rollouts.boot_check.disks import DiskFile, HostDisks
-from multicast_harness._internal.rollouts.boot_check.failures import new_errors
-from multicast_harness._internal.rollouts.boot_check.skipped_commands import skipped_command_doubts
+
+from _mcast.analysis.observations.boots import BootError
+from _mcast_site.changes.change_check.hosts.boot_result import BootStage
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.rollouts.boot_check import evaluation, side_effects
+from _mcast_site.rollouts.boot_check.command_trace import HostTrace
+from _mcast_site.rollouts.boot_check.disks import DiskFile, HostDisks
+from _mcast_site.rollouts.boot_check.failures import new_errors
+from _mcast_site.rollouts.boot_check.skipped_commands import skipped_command_doubts
 
 INTERFACES, HELPER = "/etc/network/interfaces", "/usr/local/sbin/helper"
 STANZA = "iface eth0 inet manual\n"

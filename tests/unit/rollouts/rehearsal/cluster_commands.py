@@ -2,8 +2,7 @@
 
 import subprocess
 
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
 from support.sites.generated_sites import perform_all
 
 QUORUMTOOL = """\

@@ -2,11 +2,10 @@
 
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.ordering.search import Goal, OrderSearch
+from _mcast_site.rollouts.procedures.ordering.syntax import StepParser
 from support.sites.generated_sites import Site
 
 PROXMOX = Site(bridge=True)

@@ -3,16 +3,11 @@
 import subprocess
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.rollouts.procedures.instructions.firewalls import firewall_instructions
-from multicast_harness._internal.rollouts.procedures.instructions.networks import network_instructions
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    Operation,
-    RolloutStep,
-    StepAction,
-    perform,
-)
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.instructions.firewalls import firewall_instructions
+from _mcast_site.rollouts.procedures.instructions.networks import network_instructions
+from _mcast_site.rollouts.procedures.ordering.steps import Operation, RolloutStep, StepAction, perform
 
 COROSYNC = """totem {
   version: 2

@@ -1,7 +1,7 @@
 """Switch configurations, and the runbook steps that change them."""
 
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
+from _mcast_site.rollouts.procedures.instructions.model import CommandKind
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction
 
 NODES = (1, 2, 3)
 ACCESS = ("switchport mode access", "switchport access vlan 20", "spanning-tree portfast")

@@ -4,10 +4,10 @@ import re
 import shutil
 
 import pytest
-from multicast_harness import ArgumentError, check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.rollouts.rehearsal.result import MissingLab
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.rollouts.rehearsal.result import MissingLab
+from multicast_harness import ArgumentError, check_change, rehearse
 from support.sites.generated_sites import Site
 from support.sites.layouts import LAYOUTS
 

@@ -1,10 +1,10 @@
 """The headers of blocks in the instructions for a switch that is changed by hand."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import settings_to_change
 
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.rollouts.procedures.ordering.switch_settings import settings_to_change
 from tests.unit.rollouts.rehearsal.switch_runbooks import PROCURVE, catalyst
 
 AOS_CX = "!Version ArubaOS-CX FL.10.10.1000\nhostname ash\nvlan 1,20\ninterface lag 3\n    no routing\n"

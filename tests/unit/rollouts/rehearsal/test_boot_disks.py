@@ -1,10 +1,10 @@
 """The hosts of collected archives boot with the files in those archives."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.rollouts.boot_check.disks import read_disks
 
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.rollouts.boot_check.disks import read_disks
 from tests.unit.rollouts.rehearsal.node_archives import NAT, OPEN, RULES, write_archives
 
 

@@ -4,19 +4,19 @@ import time
 from dataclasses import replace
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.change_check.line_diff import Downtime
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.engine.runner.events import Progress
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.rollouts.procedures.ordering.storage import loses_storage
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.rehearsal.result import MissingLab
-from multicast_harness._internal.rollouts.rehearsal.workflow import ProgressReporter
 
+from _mcast.engine.runner.events import Progress
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.change_check.line_diff import Downtime
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.ordering.search import Goal, OrderSearch
+from _mcast_site.rollouts.procedures.ordering.storage import loses_storage
+from _mcast_site.rollouts.procedures.ordering.syntax import StepParser
+from _mcast_site.rollouts.rehearsal.result import MissingLab
+from _mcast_site.rollouts.rehearsal.workflow import ProgressReporter
+from multicast_harness import rehearse
 from support.sites.generated_sites import Site, parser_for, perform_all
 
 NODES = ("n1", "n2", "n3")

@@ -5,13 +5,13 @@ from ipaddress import ip_address
 from unittest.mock import create_autospec
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.types.live_ports import PortStatus
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, Instructions
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import (
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.rollouts.procedures.instructions.model import CommandBlock, Instructions
+from _mcast_site.rollouts.procedures.instructions.requirements import (
     COROSYNC_RUNS,
     CardRequirement,
     NeedRequirement,
@@ -21,10 +21,10 @@ from multicast_harness._internal.rollouts.procedures.instructions.requirements i
     SnoopingRequirement,
     VotesRequirement,
 )
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.rehearsal.checks.results import failing_checks
-from multicast_harness._internal.rollouts.rehearsal.step_records import StepRecords
-
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from _mcast_site.rollouts.rehearsal.checks.results import failing_checks
+from _mcast_site.rollouts.rehearsal.step_records import StepRecords
+from multicast_harness import rehearse
 from support.sites.generated_sites import Site
 from support.sites.multicast_sites import ON_ASH
 

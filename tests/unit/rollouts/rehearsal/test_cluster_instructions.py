@@ -4,17 +4,17 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.procedures.ordering.steps import with_undo_versions
-from multicast_harness._internal.scenario.cluster_config.editing import (
+
+from _mcast.scenario.cluster_config.editing import (
     file_text,
     text_with_settings,
     with_link,
     with_version,
     without_device,
 )
-from multicast_harness._internal.scenario.cluster_config.read import read
-
+from _mcast.scenario.cluster_config.read import read
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from _mcast_site.rollouts.procedures.ordering.steps import with_undo_versions
 from support.sites.generated_sites import QUORUM_DEVICE, Site, Uplink, parser_for, perform_all
 from tests.unit.rollouts.rehearsal.cluster_commands import (
     accepted_votes,

@@ -3,16 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import (
-    with_device_removed,
-    with_full_stop,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.rollouts.rehearsal.coverage import distrusted_device
 
+from _mcast.errors import ExitCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.rollouts.procedures.ordering.procedures import with_device_removed, with_full_stop
+from _mcast_site.rollouts.procedures.ordering.search import Goal, OrderSearch
+from _mcast_site.rollouts.rehearsal.coverage import distrusted_device
+from multicast_harness import rehearse
 from support.sites.generated_sites import QUORUM_DEVICE, Site, Uplink, harmful_steps, parser_for, perform_all
 from tests.unit.rollouts.rehearsal.cluster_sites import (
     BLOCK_COROSYNC,

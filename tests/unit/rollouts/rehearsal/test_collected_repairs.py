@@ -4,9 +4,9 @@ import json
 import subprocess
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import rehearse
 from support.sites.collected_sites import (
     DOWN,
     INTERFACES,

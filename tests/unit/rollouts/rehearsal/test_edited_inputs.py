@@ -1,12 +1,12 @@
 """Rehearsals of collected archives with edited files, and of intermediate states."""
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.api import rehearsing
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.errors import ArgumentError, ExitCode, HarnessError
-from multicast_harness._internal.site.rule_files import LoadError
 
+from _mcast.config.rule_files import LoadError
+from _mcast.errors import ArgumentError, ExitCode, HarnessError
+from _mcast_site.api import rehearsing
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import check_change, rehearse
 from tests.unit.rollouts.rehearsal.node_archives import (
     CLUSTER_FW,
     INTERFACES,

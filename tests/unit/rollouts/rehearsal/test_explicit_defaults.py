@@ -9,10 +9,11 @@ import re
 from pathlib import Path
 
 import pytest
+
+from _mcast_site.api import changes
+from _mcast_site.api.changes import check_change
+from _mcast_site.changes.change_check.gate import ChangeCheck
 from multicast_harness import rehearse
-from multicast_harness._internal.api import changes
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 
 LAYOUTS = Path(__file__).parents[4] / "support/layouts"
 NAMES = sorted(path.name for path in LAYOUTS.iterdir() if path.is_dir())

@@ -6,7 +6,9 @@ import random
 import subprocess
 
 import pytest
-from multicast_harness._internal.rollouts.procedures.instructions.files import (
+
+from _mcast.secrets import redact_file
+from _mcast_site.rollouts.procedures.instructions.files import (
     FileChange,
     change_lines,
     check_lines,
@@ -15,8 +17,6 @@ from multicast_harness._internal.rollouts.procedures.instructions.files import (
     step_file,
     undo_lines,
 )
-from multicast_harness._internal.secrets import redact_file
-
 from tests.unit.rollouts.rehearsal.host_steps import Node
 
 INTERFACES = "/etc/network/interfaces"

@@ -1,8 +1,8 @@
 """The commands that a runbook prints for firewalls. The real tools run them in a network namespace."""
 
 import pytest
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
 
+from _mcast_site.rollouts.procedures.instructions.model import CommandKind
 from tests.unit.rollouts.rehearsal.host_steps import Node, failing, firewall_step, lines_of, run_isolated
 from tests.unit.rollouts.rehearsal.node_archives import write_archives
 

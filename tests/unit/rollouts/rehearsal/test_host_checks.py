@@ -1,12 +1,12 @@
 """The checks of reboots, bond members, links and multicast. The runbook benchmark runs them in a lab."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
 
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.instructions.model import CommandKind
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from _mcast_site.rollouts.procedures.ordering.syntax import StepParser
 from support.changes.rollouts import layouts
 from support.changes.rollouts.edits import append, remove
 from support.changes.rollouts.rollouts import ROLLOUTS

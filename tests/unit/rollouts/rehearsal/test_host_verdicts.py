@@ -3,13 +3,13 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.api import changes
-from multicast_harness._internal.api.changes import check_change
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.errors import ExitCode
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.errors import ExitCode
+from _mcast_site.api import changes
+from _mcast_site.api.changes import check_change
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import rehearse
 from support.sites.rehearsed_hosts import linux_bridge, stanza
 
 NUMBERS = (1, 2, 3)

@@ -1,18 +1,15 @@
 """The commands for a host's network and the rehearsed interruption follow the same decision."""
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.procedures.ordering.safety import predict_lost_group
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
-from multicast_harness._internal.rollouts.procedures.ordering.transients import (
-    list_phases,
-    restarted_vlans,
-)
-from multicast_harness._internal.rollouts.rehearsal.coverage import blocking_bridges
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.links import reconcile
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from _mcast_site.rollouts.procedures.ordering.safety import predict_lost_group
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction
+from _mcast_site.rollouts.procedures.ordering.transients import list_phases, restarted_vlans
+from _mcast_site.rollouts.rehearsal.coverage import blocking_bridges
+from _mcast_site.rollouts.rehearsal.host_links import host_table
+from _mcast_site.rollouts.rehearsal.links import reconcile
 from tests.unit.rollouts.rehearsal.host_steps import COROSYNC, host_transition, lines_of
 
 INTERFACES = "n1/etc/network/interfaces"

@@ -7,12 +7,13 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.line_diff import Unverified
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.rollouts.rehearsal.known_limits import load_assumptions
 from multicast_harness import check_change, rehearse
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.rollouts.rehearsal.known_limits import load_assumptions
 
 pytestmark = pytest.mark.slow
 

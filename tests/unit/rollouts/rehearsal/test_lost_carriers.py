@@ -5,8 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast_site.changes.change_check.gate import ChangeCheck
 from multicast_harness import rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 
 pytestmark = pytest.mark.slow
 

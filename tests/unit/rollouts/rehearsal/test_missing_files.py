@@ -1,9 +1,9 @@
 """A need that depends on the missing files of some nodes is unverified, and the report names the files."""
 
 import yaml
-from multicast_harness import rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import rehearse
 from support.sites.editing import Files
 from support.sites.partial_sites import WITH_MANAGEMENT, write_unused_vlan
 from support.sites.switch_effect_sites import SINGLE

@@ -3,8 +3,8 @@
 import shutil
 
 import pytest
-from multicast_harness import check_change, rehearse
 
+from multicast_harness import check_change, rehearse
 from support.sites.layouts import LAYOUTS
 
 pytestmark = pytest.mark.slow

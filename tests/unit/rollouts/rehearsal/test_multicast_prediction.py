@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
 
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.draft.measured_profiles import assign_profiles
+from _mcast_site.rollouts.procedures.ordering.search import Goal, OrderSearch
 from support.sites.generated_sites import harmful_steps, parser_for, perform_all
 from support.sites.multicast_sites import ON_ASH, WITHOUT_QUERIER, with_querier, with_rule
 

@@ -1,12 +1,12 @@
 """The files, activation commands and checks that a runbook prints for the network of a host."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.rollouts.procedures.instructions.kernel_checks import with_functions
-from multicast_harness._internal.rollouts.procedures.ordering.differences import network_differs
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
-from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases
 
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.rollouts.procedures.instructions.kernel_checks import with_functions
+from _mcast_site.rollouts.procedures.ordering.differences import network_differs
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction
+from _mcast_site.rollouts.procedures.ordering.transients import list_phases
 from tests.unit.rollouts.rehearsal.host_steps import (
     Node,
     failing,

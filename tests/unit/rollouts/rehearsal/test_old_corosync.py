@@ -3,19 +3,20 @@
 from pathlib import Path
 
 import pytest
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import Transport
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.scenario.cluster_config.editing import with_version
+from _mcast.scenario.cluster_config.old_versions import corosync_3_errors
+from _mcast.scenario.cluster_config.read import read
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.needs.cluster_versions import resolve_clusters
+from _mcast_site.ingest.load import load_site
+from _mcast_site.replica.kernel_state.daemon_files import lab_corosync_file
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from _mcast_site.rollouts.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.replica.kernel_state.daemon_files import lab_corosync_file
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.rehearsal.lab_daemon import has_hidden_split
-from multicast_harness._internal.scenario.cluster_config.editing import with_version
-from multicast_harness._internal.scenario.cluster_config.old_versions import corosync_3_errors
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.site.cluster import Transport
 
 NUMBERS = (1, 2, 3)
 NODE_LIST = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in NUMBERS)

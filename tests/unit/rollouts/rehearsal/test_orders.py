@@ -3,22 +3,18 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import (
+
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.ordering.procedures import (
     find_rollback,
     with_full_stop,
     with_temporary_link,
 )
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.rollouts.procedures.ordering.steps import perform
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import (
-    InvalidStepError,
-    StepParser,
-    split_step,
-)
-
+from _mcast_site.rollouts.procedures.ordering.search import Goal, OrderSearch
+from _mcast_site.rollouts.procedures.ordering.steps import perform
+from _mcast_site.rollouts.procedures.ordering.syntax import InvalidStepError, StepParser, split_step
 from support.changes.procedures.development import PROCEDURES
 
 EXAMPLE = Path(__file__).parents[4] / "examples/rollout"

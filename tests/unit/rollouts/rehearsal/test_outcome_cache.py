@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.rollouts.procedures.ordering.transients import list_phases
 from support.sites.generated_sites import Site, Uplink, parser_for, perform_all
 
 DUPLICATE_ADDRESS = "auto eno1.30\niface eno1.30 inet static\n address 10.0.0.1/24"

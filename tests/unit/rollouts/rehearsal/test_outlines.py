@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
-from multicast_harness._internal.secrets import HIDDEN
 
+from _mcast.secrets import HIDDEN
+from _mcast_site.ingest.load import load_site
+from _mcast_site.rollouts.procedures.prediction import predict_instructions
 from tests.unit.rollouts.rehearsal.cluster_sites import PROXMOX
 
 

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from multicast_harness import check_change, rehearse
 from support.sites import switch_effect_sites as sites
 from support.sites.generated_sites import Site
 from support.sites.switch_effect_sites import BOND, NODES, catalyst

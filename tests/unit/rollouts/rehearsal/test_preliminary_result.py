@@ -5,14 +5,15 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.engine.runner import backends
+from _mcast.errors import ArgumentError, ExitCode, HostError, LabError
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.replica.scenario_runs import ScenarioRuns
+from _mcast_site.rollouts.procedures.ordering import candidates
+from _mcast_site.rollouts.rehearsal import given_steps, rehearser, workflow
 from multicast_harness import diagnose_case, rehearse, write_fix
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError, LabError
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.rollouts.procedures.ordering import candidates
-from multicast_harness._internal.rollouts.rehearsal import given_steps, rehearser, workflow
 
 EXAMPLES = Path(__file__).parents[4] / "examples"
 COMMAND = ["rehearse", "running", "--step", "restart hv1", "--json"]

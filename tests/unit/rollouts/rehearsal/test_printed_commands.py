@@ -6,21 +6,14 @@ import shutil
 import subprocess
 
 import pytest
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import await_lines
-from multicast_harness._internal.rollouts.procedures.instructions.file_steps import (
-    Loading,
-    file_instructions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import FileChange
-from multicast_harness._internal.rollouts.procedures.instructions.kernel_checks import lacks, shows
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock
-from multicast_harness._internal.rollouts.procedures.instructions.shell import (
-    MISSING_FUNCTIONS,
-    Preamble,
-    in_subshell,
-)
-from multicast_harness._internal.secrets import redact_file
 
+from _mcast.secrets import redact_file
+from _mcast_site.rollouts.procedures.instructions.cluster.checks import await_lines
+from _mcast_site.rollouts.procedures.instructions.file_steps import Loading, file_instructions
+from _mcast_site.rollouts.procedures.instructions.files import FileChange
+from _mcast_site.rollouts.procedures.instructions.kernel_checks import lacks, shows
+from _mcast_site.rollouts.procedures.instructions.model import CommandBlock
+from _mcast_site.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS, Preamble, in_subshell
 from tests.unit.rollouts.rehearsal.host_steps import Node
 
 INTERFACES = "/etc/network/interfaces"

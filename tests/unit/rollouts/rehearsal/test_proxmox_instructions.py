@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.ha_status import read_ha_status
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
 
+from _mcast.errors import ExitCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.ingest.ha_status import read_ha_status
+from _mcast_site.ingest.load import load_site
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from multicast_harness import rehearse
 from support.sites.generated_sites import Site, Uplink, harmful_steps, parser_for, perform_all
 from tests.unit.rollouts.rehearsal.cluster_commands import commands, last_instructions, succeeds, tools
 from tests.unit.rollouts.rehearsal.cluster_sites import (

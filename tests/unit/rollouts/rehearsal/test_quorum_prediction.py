@@ -5,13 +5,13 @@ import random
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.change_check.cluster_trials import measure_cluster
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.testing.trial import trial_scenario
 
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build
+from _mcast.testing.trial import trial_scenario
+from _mcast_site.changes.change_check.cluster_trials import measure_cluster
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.rollouts.procedures.ordering.search import Goal, OrderSearch
 from support.sites.generated_sites import (
     QUORUM_DEVICE,
     VLAN,

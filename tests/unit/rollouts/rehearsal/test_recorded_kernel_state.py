@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
 
+from _mcast.assumptions import AssumptionCode
+from multicast_harness import rehearse
 from support.sites.collected_sites import (
     INTERFACES,
     WORKING,

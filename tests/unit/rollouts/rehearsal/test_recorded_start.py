@@ -3,12 +3,12 @@
 import json
 
 import pytest
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.links import LinkTable, reconcile
 
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.load import load_site
+from _mcast_site.rollouts.procedures.recorded_state import with_recorded_state
+from _mcast_site.rollouts.rehearsal.host_links import host_table
+from _mcast_site.rollouts.rehearsal.links import LinkTable, reconcile
 from support.sites.rehearsed_hosts import parse_host, stanza
 
 COROSYNC = """\

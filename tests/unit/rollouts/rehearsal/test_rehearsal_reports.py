@@ -6,13 +6,14 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast.output import OverwriteError
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.cli.configs.change_formats import format_rehearsal_junit
+from _mcast_site.rollouts.rehearsal import workflow
 from multicast_harness import rehearse, shipped
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.cli.configs.change_formats import format_rehearsal_junit
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import OverwriteError
-from multicast_harness._internal.rollouts.rehearsal import workflow
 
 SAFE = ["rehearse", "running", "--step", "restart hv1"]
 UNSAFE = ["rehearse", "running", "--step", "restart elm", "--step", "stop corosync on hv1 hv2"]

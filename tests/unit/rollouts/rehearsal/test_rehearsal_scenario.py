@@ -5,10 +5,10 @@ import shutil
 from dataclasses import replace
 
 import pytest
-from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check.needs_check import CablingQuestion
-from multicast_harness._internal.replica.plans import plan_of
 
+from _mcast_site.changes.change_check.needs_check import CablingQuestion
+from _mcast_site.replica.plans import plan_of
+from multicast_harness import check_change, rehearse
 from support.sites.generated_sites import Site, Uplink
 from support.sites.layouts import LAYOUTS
 from support.sites.multicast_sites import WITHOUT_QUERIER, with_querier, with_rule

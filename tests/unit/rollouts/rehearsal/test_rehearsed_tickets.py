@@ -4,10 +4,11 @@ import shutil
 from pathlib import Path
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode
+from _mcast_site.changes.change_check.gate import ChangeCheck
 from multicast_harness import rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
 
 pytestmark = pytest.mark.slow
 

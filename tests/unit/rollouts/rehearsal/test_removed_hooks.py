@@ -4,21 +4,19 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.needs.hooks.effects import keeps_paths
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
-from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
-from multicast_harness._internal.rollouts.procedures.instructions.live_commands import (
-    live_network_instructions,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
-from multicast_harness._internal.rollouts.rehearsal.host_coverage import applied_changes
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.links import reconcile
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.linux_commands import parse_command
-from multicast_harness._internal.site.scripts.startup_lines import parse_startup_file
 
+from _mcast.config.linux_commands import parse_command
+from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.changes.needs.hooks.effects import keeps_paths
+from _mcast_site.ingest.live_commands import LIVE_NETWORK, parse_live_commands
+from _mcast_site.ingest.site_network.hosts import RecordedFault, RecordedState
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.scripts.startup_lines import parse_startup_file
+from _mcast_site.rollouts.procedures.instructions.live_commands import live_network_instructions
+from _mcast_site.rollouts.procedures.ordering.kernel_state import NetworkChange
+from _mcast_site.rollouts.rehearsal.host_coverage import applied_changes
+from _mcast_site.rollouts.rehearsal.host_links import host_table
+from _mcast_site.rollouts.rehearsal.links import reconcile
 from support.sites.rehearsed_hosts import parse_host
 
 FILE = "auto eno1\niface eno1 inet static\n address 10.0.0.3/24\n"

@@ -1,17 +1,14 @@
 """The commands that build and change the hosts of a rehearsal."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.ingest.site_network.meshes import find_direct_cables
-from multicast_harness._internal.ingest.site_network.wiring import Cable, Card
-from multicast_harness._internal.rollouts.rehearsal.host_coverage import (
-    applied_changes,
-    unsupported_interfaces,
-)
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.links import LinkTable, reconcile
-from multicast_harness._internal.site.linux_commands import check_command
 
+from _mcast.config.linux_commands import check_command
+from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.ingest.site_network.meshes import find_direct_cables
+from _mcast_site.ingest.site_network.wiring import Cable, Card
+from _mcast_site.rollouts.rehearsal.host_coverage import applied_changes, unsupported_interfaces
+from _mcast_site.rollouts.rehearsal.host_links import host_table
+from _mcast_site.rollouts.rehearsal.links import LinkTable, reconcile
 from support.sites.rehearsed_hosts import LACP, linux_bridge, ovs_host, parse_host, rstp_host, stanza
 
 QUERIER_HOOK = "post-up ( echo 1 > /sys/devices/virtual/net/$IFACE/bridge/multicast_querier )"

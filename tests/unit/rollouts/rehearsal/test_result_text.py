@@ -1,8 +1,8 @@
 """The order of the assumptions in a report, and the description of differing memberships."""
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.listings import assumption_lines
-from multicast_harness._internal.rollouts.rehearsal.observation import describe_split
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.change_check.listings import assumption_lines
+from _mcast_site.rollouts.rehearsal.observation import describe_split
 
 NODES = ("n1", "n2", "n10")
 

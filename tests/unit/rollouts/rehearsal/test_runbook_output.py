@@ -6,18 +6,19 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+
+from _mcast.cli import execute
+from _mcast.errors import ExitCode, HostError
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.rollouts.procedures.instructions import steps
+from _mcast_site.rollouts.procedures.instructions.model import Instructions
+from _mcast_site.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS
+from _mcast_site.rollouts.rehearsal import runbook
+from _mcast_site.rollouts.rehearsal.page import RunbookTimeline, format_page
+from _mcast_site.rollouts.rehearsal.runbook_text import COMMANDS_NOT_RUN, PastedLine
 from multicast_harness import HarnessError, rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode, HostError
-from multicast_harness._internal.rollouts.procedures.instructions import steps
-from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
-from multicast_harness._internal.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS
-from multicast_harness._internal.rollouts.rehearsal import runbook
-from multicast_harness._internal.rollouts.rehearsal.page import RunbookTimeline, format_page
-from multicast_harness._internal.rollouts.rehearsal.runbook_text import COMMANDS_NOT_RUN, PastedLine
 
 pytestmark = pytest.mark.slow
 
@@ -189,7 +190,7 @@ def test_runbook_is_printed_if_its_file_cannot_be_written(example, monkeypatch, 
     def fail(*_arguments, **_options):
         raise HostError("the disk is full", "free some space")
 
-    monkeypatch.setattr("multicast_harness._internal.cli.configs.change_options.write_output", fail)
+    monkeypatch.setattr("_mcast_site.cli.configs.change_options.write_output", fail)
     execute(["rehearse", "running", "--step", "restart corosync on hv1", "--no-lab", "--html", "r.html"])
 
     assert "systemctl restart corosync" in capsys.readouterr().out

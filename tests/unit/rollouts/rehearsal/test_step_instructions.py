@@ -3,11 +3,11 @@
 import re
 
 import pytest
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
 
+from _mcast_site.changes.change_check.inputs.snapshot_files import read_snapshots
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.rollouts.procedures.instructions.steps import step_instructions
+from _mcast_site.rollouts.procedures.ordering.syntax import StepParser
 from support.changes.rollouts.rollouts import ROLLOUTS
 from support.sites.generated_sites import Site, Uplink, parser_for, perform_all
 from tests.unit.rollouts.rehearsal.cluster_commands import succeeds

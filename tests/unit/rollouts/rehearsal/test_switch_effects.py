@@ -3,15 +3,15 @@
 import json
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.cli import execute
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
-from multicast_harness._internal.rollouts.procedures.instructions.path_checks import interrupted_cards
-from multicast_harness._internal.rollouts.rehearsal.runbook_text import split_checks
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.cli import execute
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.rollouts.procedures.instructions.model import CommandKind
+from _mcast_site.rollouts.procedures.instructions.path_checks import interrupted_cards
+from _mcast_site.rollouts.rehearsal.runbook_text import split_checks
+from multicast_harness import rehearse
 from support.sites import switch_effect_sites as sites
 from support.sites.switch_effect_sites import BOND, JUMBO, SINGLE, catalyst, nexus, routeros
 from tests.unit.rollouts.rehearsal.switch_runbooks import lines_of, switch_steps
@@ -208,7 +208,7 @@ def test_new_vlan_on_a_vtp_client_is_a_doubt(predict, mode, is_refused):
 
 
 def test_changed_setting_without_a_row_is_a_doubt(predict, monkeypatch):
-    monkeypatch.setattr("multicast_harness._internal.emit.data.shared_effects", tuple)
+    monkeypatch.setattr("_mcast_site.emit.data.shared_effects", tuple)
 
     result = predict(catalyst(), catalyst(port=" spanning-tree portfast\n carrier-delay msec 0\n"))
 

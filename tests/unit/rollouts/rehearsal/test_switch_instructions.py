@@ -1,14 +1,14 @@
 """The commands that a runbook prints for switches, and their effect on the verdict."""
 
 import pytest
-from multicast_harness import rehearse
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.emit.differences import verify_commands
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
-from multicast_harness._internal.rollouts.procedures.instructions.switches import save_commands
-from multicast_harness._internal.rollouts.rehearsal.page import RunbookTimeline
 
+from _mcast_site.changes.change_check.gate import ChangeCheck
+from _mcast_site.emit.differences import verify_commands
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.rollouts.procedures.instructions.model import CommandKind
+from _mcast_site.rollouts.procedures.instructions.switches import save_commands
+from _mcast_site.rollouts.rehearsal.page import RunbookTimeline
+from multicast_harness import rehearse
 from support.sites.generated_sites import Site
 from tests.unit.rollouts.rehearsal.switch_runbooks import (
     ACCESS,

@@ -3,15 +3,15 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.replica.kernel_state.daemon_files import COROSYNC
-from multicast_harness._internal.replica.plans import plan_of
-from multicast_harness._internal.rollouts.rehearsal.multicast_timers import MulticastTimers
-from multicast_harness._internal.rollouts.rehearsal.network import RehearsalNetwork
-from multicast_harness._internal.rollouts.rehearsal.scenario import RehearsalScenario
-from multicast_harness._internal.rollouts.rehearsal.schedule import schedule
-from multicast_harness._internal.rollouts.rehearsal.token_limits import FEWER_ROTATIONS, PACED_TOKEN
-from multicast_harness._internal.scenario.cluster_config.read import read
 
+from _mcast.scenario.cluster_config.read import read
+from _mcast_site.replica.kernel_state.daemon_files import COROSYNC
+from _mcast_site.replica.plans import plan_of
+from _mcast_site.rollouts.rehearsal.multicast_timers import MulticastTimers
+from _mcast_site.rollouts.rehearsal.network import RehearsalNetwork
+from _mcast_site.rollouts.rehearsal.scenario import RehearsalScenario
+from _mcast_site.rollouts.rehearsal.schedule import schedule
+from _mcast_site.rollouts.rehearsal.token_limits import FEWER_ROTATIONS, PACED_TOKEN
 from support.sites.generated_sites import Site, parser_for, perform_all
 from support.sites.multicast_sites import WITHOUT_QUERIER, with_querier, with_rule
 

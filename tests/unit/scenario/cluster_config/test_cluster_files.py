@@ -5,10 +5,11 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.scenario.cluster_config.read import MAX_BYTES, read, read_file
-from multicast_harness._internal.site.cluster import Program, Transport
+
+from _mcast.config.cluster import Program, Transport
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.totem.group import group_of
+from _mcast.scenario.cluster_config.read import MAX_BYTES, read, read_file
 
 FILE = Path("corosync.conf")
 COROSYNC = """\

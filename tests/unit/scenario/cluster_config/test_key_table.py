@@ -3,10 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario.cluster_config.corosync_safety import unsafe_lines
+from _mcast.scenario.cluster_config.read import read
+from _mcast.scenario.cluster_config.redaction import without_secrets
 
 
 def nested(key, value):

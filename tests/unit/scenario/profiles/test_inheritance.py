@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import DataPlane, Profile
-from multicast_harness._internal.scenario.source import Mapping, read
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import DataPlane, Profile
+from _mcast.scenario.source import Mapping, read
 
 LAB = """\
 name: lab

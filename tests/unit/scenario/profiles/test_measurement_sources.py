@@ -5,8 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.profiles import Profile, load, read_profile
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario.profiles import Profile, load, read_profile
 
 _MEASUREMENT = "{date: 2026-03-31, model: 2960, firmware: 15.10}"
 

@@ -8,9 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
+
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
     HeaderCheck,
@@ -18,11 +19,11 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     RelayTo,
     TopologyChange,
 )
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles import BehaviourClass, DataPlane
-from multicast_harness._internal.scenario.profiles.loader import OPTIONAL
-from multicast_harness._internal.scenario.profiles.schema import schema_for_profiles
-from multicast_harness._internal.scenario.source import read, to_data
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles import BehaviourClass, DataPlane
+from _mcast.scenario.profiles.loader import OPTIONAL
+from _mcast.scenario.profiles.schema import schema_for_profiles
+from _mcast.scenario.source import read, to_data
 
 SHIPPED = (
     "arista",

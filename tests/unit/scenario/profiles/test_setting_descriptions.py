@@ -1,12 +1,13 @@
 """An assumption about a profile's value states the assumed behaviour in words."""
 
 import pytest
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value
-from multicast_harness._internal.scenario.profiles.descriptions import describe_value
-from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS
-from multicast_harness._internal.verdict.acceptance import Acceptance
+
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.scenario import profiles
+from _mcast.scenario.profiles.alternatives import alternatives, format_value
+from _mcast.scenario.profiles.descriptions import describe_value
+from _mcast.scenario.profiles.loader import QUERIER, SETTINGS
+from _mcast.verdict.acceptance import Acceptance
 
 
 @pytest.mark.parametrize("setting", [*SETTINGS, *(f"querier_defaults.{name}" for name in QUERIER)])

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.ownership import is_scenario_file
-from multicast_harness._internal.scenario.source import find, parse, read, to_data
-from multicast_harness._internal.scenario.source.decoding import decode
 
+from _mcast.errors import ScenarioError
+from _mcast.scenario.ownership import is_scenario_file
+from _mcast.scenario.source import find, parse, read, to_data
+from _mcast.scenario.source.decoding import decode
 from support.sites.encodings import UNSUPPORTED_ENCODINGS
 
 FILE = Path("a.scenario.yaml")

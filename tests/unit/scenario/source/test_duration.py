@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.scenario.source import closest, duration
+
+from _mcast.scenario.source import closest, duration
 
 
 @pytest.mark.parametrize(

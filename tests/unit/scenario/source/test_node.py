@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.source import Scalar, find, parse, to_data
+
+from _mcast.scenario.source import Scalar, find, parse, to_data
 
 TREE = parse(
     """\

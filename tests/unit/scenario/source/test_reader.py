@@ -10,8 +10,9 @@ import pytest
 import yaml
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.source import Mapping, find, parse, read, reader, to_data
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario.source import Mapping, find, parse, read, reader, to_data
 
 FILE = Path("a.scenario.yaml")
 

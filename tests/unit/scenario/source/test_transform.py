@@ -8,17 +8,9 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.source import (
-    Node,
-    ScalarValue,
-    find,
-    merge,
-    parse,
-    put,
-    substitute,
-    to_data,
-)
+
+from _mcast.errors import ScenarioError
+from _mcast.scenario.source import Node, ScalarValue, find, merge, parse, put, substitute, to_data
 
 BASE = parse(
     """\

@@ -4,9 +4,10 @@ from contextlib import suppress
 from types import SimpleNamespace
 
 import pytest
+
+from _mcast.search.faults.nemesis import Nemesis
+from _mcast.search.faults.schedule import Fault
 from multicast_harness import LabError
-from multicast_harness._internal.search.faults.nemesis import Nemesis
-from multicast_harness._internal.search.faults.schedule import Fault
 
 CRASH = Fault(start_s=1, end_s=6.667, kind="crash", nodes=("n1",), inject=("crash",), repair=("boot",))
 

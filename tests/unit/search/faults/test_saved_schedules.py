@@ -4,8 +4,9 @@ import errno
 import os
 
 import pytest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.search.faults.schedule import save_schedule
+
+from _mcast.errors import HostError
+from _mcast.search.faults.schedule import save_schedule
 
 
 def test_full_disk_leaves_no_file(tmp_path, monkeypatch):

@@ -1,8 +1,9 @@
 """A saved fault schedule is decoded like every other file of the user."""
 
 import pytest
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.search.faults.nemesis import Experiment
+
+from _mcast.errors import ArgumentError
+from _mcast.search.faults.nemesis import Experiment
 
 SCHEDULE = '{"seed": 7, "duration_s": 2, "faults": []}'
 

@@ -3,13 +3,14 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.emit.cluster_steps import cluster_steps
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.cluster_candidates import setting_changes
-from multicast_harness._internal.search.fix.cluster_guard import ClusterGuard
-from multicast_harness._internal.search.fix.search import apply_changes, find_fixes, is_healthy
+
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.emit.cluster_steps import cluster_steps
+from _mcast_site.search.fix.cluster_candidates import setting_changes
+from _mcast_site.search.fix.cluster_guard import ClusterGuard
+from _mcast_site.search.fix.search import apply_changes, find_fixes, is_healthy
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios" / "fencing"
 SCENARIO = """\

@@ -4,12 +4,13 @@ import textwrap
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.fix import command
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.candidates import Risk, candidate_changes
-from multicast_harness._internal.search.fix.search import find_fixes
+
+from _mcast.errors import ExitCode
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.cli.configs.fix import command
+from _mcast_site.search.fix.candidates import Risk, candidate_changes
+from _mcast_site.search.fix.search import find_fixes
 
 FORGETS = """\
     scenario: a switch that forgets

@@ -2,14 +2,15 @@
 
 import pytest
 import yaml
+
+from _mcast.plan.build import build
+from _mcast_site.case.forecast import load_draft
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.ingest.load import load_site
+from _mcast_site.ingest.valid_draft import draft_site, valid_draft
+from _mcast_site.search.fix.candidates import candidate_changes
+from _mcast_site.search.fix.search import apply_changes
 from multicast_harness import diagnose_case
-from multicast_harness._internal.case.forecast import load_draft
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.ingest.valid_draft import draft_site, valid_draft
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.search.fix.candidates import candidate_changes
-from multicast_harness._internal.search.fix.search import apply_changes
 
 IOS, NXOS, EOS = "ios", "nxos", "eos"
 HEADERS = {

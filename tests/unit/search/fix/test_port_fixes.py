@@ -3,10 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.search import apply_changes, find_fixes
+
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
+from _mcast_site.emit.hosts import commands_between
+from _mcast_site.search.fix.search import apply_changes, find_fixes
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios"
 SHARED_STATE = """\

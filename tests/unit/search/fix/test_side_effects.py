@@ -4,7 +4,8 @@ import json
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness._internal.cli.configs.fix import command
+
+from _mcast_site.cli.configs.fix import command
 
 SCENARIO = """\
 scenario: a cluster behind bridges

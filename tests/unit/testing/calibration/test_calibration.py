@@ -8,13 +8,13 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from multicast_harness import predict, scenario_from_data
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.calibration import inference, timers
-from multicast_harness._internal.testing.calibration.inference import Finding, infer
-from multicast_harness._internal.testing.calibration.procedure import Procedure
-from multicast_harness._internal.testing.calibration.profile_file import Measurement, format_profile
 
+from _mcast.scenario import profiles
+from _mcast.testing.calibration import inference, timers
+from _mcast.testing.calibration.inference import Finding, infer
+from _mcast.testing.calibration.procedure import Procedure
+from _mcast.testing.calibration.profile_file import Measurement, format_profile
+from multicast_harness import predict, scenario_from_data
 from support.fakes.emulated_bench import (
     Conditions,
     EmulatedSwitch,

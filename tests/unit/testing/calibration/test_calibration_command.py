@@ -8,12 +8,12 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.cli.setup import calibrate as command
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.calibration.procedure import Procedure
 
+from _mcast import cli
+from _mcast.cli.setup import calibrate as command
+from _mcast.errors import ExitCode
+from _mcast.scenario import profiles
+from _mcast.testing.calibration.procedure import Procedure
 from support.fakes.emulated_bench import Conditions, EmulatedSwitch, calibrate
 
 ARGUMENTS = ["calibrate", "test1", "test2", "test3", "--model", "EX 4200", "--firmware", "15.10"]

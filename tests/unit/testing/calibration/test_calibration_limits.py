@@ -4,13 +4,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_general_query
-from multicast_harness._internal.net.protocols.effects import Send
-from multicast_harness._internal.net.wire import igmp
-from multicast_harness._internal.net.wire.membership import Leave, Query, Report
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.calibration.inference import infer
 
+from _mcast.net.protocols.dialect import Dialect, is_general_query
+from _mcast.net.protocols.effects import Send
+from _mcast.net.wire import igmp
+from _mcast.net.wire.membership import Leave, Query, Report
+from _mcast.scenario import profiles
+from _mcast.testing.calibration.inference import infer
 from support.fakes.emulated_bench import (
     Conditions,
     EmulatedSwitch,

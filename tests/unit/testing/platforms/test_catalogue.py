@@ -1,10 +1,11 @@
 """Situations become ordinary scenario files, for every profile and at a speed that a backend can hold."""
 
 import pytest
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.testing.platforms.catalogue import SITUATIONS, plan_of, write_scenario
+
+from _mcast.engine.runner import backends
+from _mcast.errors import ScenarioError
+from _mcast.scenario import profiles
+from _mcast.testing.platforms.catalogue import SITUATIONS, plan_of, write_scenario
 
 
 @pytest.mark.parametrize("name", profiles.names())

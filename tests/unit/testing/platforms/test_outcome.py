@@ -6,8 +6,9 @@ from itertools import pairwise
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.plan.types.model import Cast, PlanStream
-from multicast_harness._internal.testing.platforms.outcome import (
+
+from _mcast.plan.types.model import Cast, PlanStream
+from _mcast.testing.platforms.outcome import (
     TOLERANCE_S,
     Interval,
     _intervals,

@@ -9,7 +9,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.testing.sharding import durations
+
+from _mcast.testing.sharding import durations
 
 KNOWN = {"scenarios/größe.scenario.yaml::lost[netns]": 3.25, "b::fine[model]": 0.5}
 
@@ -122,7 +123,7 @@ def test_concurrent_writers_lose_no_entries(tmp_path):
     file = tmp_path / "durations.json"
     code = (
         "import sys; from pathlib import Path\n"
-        "from multicast_harness._internal.testing.sharding import durations\n"
+        "from _mcast.testing.sharding import durations\n"
         "for one in range(20): assert not durations.store(Path(sys.argv[1]), {f'{sys.argv[2]} {one}': 1})"
     )
     writers = [subprocess.Popen([sys.executable, "-c", code, file, name]) for name in "ab"]

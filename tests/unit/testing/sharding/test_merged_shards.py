@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.html.grid import Result
-from multicast_harness._internal.testing.sharding.merge import merge
-from multicast_harness._internal.testing.sharding.partition import Shard
-from multicast_harness._internal.testing.sharding.record import Record, RunResult
+from _mcast.errors import ExitCode
+from _mcast.reporting.html.grid import Result
+from _mcast.testing.sharding.merge import merge
+from _mcast.testing.sharding.partition import Shard
+from _mcast.testing.sharding.record import Record, RunResult
 
 CUT = (("a", "b"), ("c",), ("d",))
 

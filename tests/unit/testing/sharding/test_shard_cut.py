@@ -5,12 +5,8 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.testing.sharding.partition import (
-    MAX_SHARDS,
-    Shard,
-    parse_shard,
-    partition_by_duration,
-)
+
+from _mcast.testing.sharding.partition import MAX_SHARDS, Shard, parse_shard, partition_by_duration
 
 SELECTIONS = st.dictionaries(st.text(max_size=4), st.floats(0, 1000), max_size=40)
 

@@ -4,8 +4,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.loader import LoadedVariant, load
-from multicast_harness._internal.testing.what_if.question import Question, read_axes
+
+from _mcast.scenario.loader import LoadedVariant, load
+from _mcast.testing.what_if.question import Question, read_axes
 
 SCENARIO = """\
 scenario: A switch without a querier

@@ -4,12 +4,13 @@ import multiprocessing
 from collections.abc import Callable
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.batch import processes
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.testing.what_if.answer import Row, answers
-from multicast_harness._internal.testing.what_if.question import Question
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.batch import processes
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import Prediction
+from _mcast.testing.what_if.answer import Row, answers
+from _mcast.testing.what_if.question import Question
 
 Ask = Callable[..., Question]
 
@@ -74,7 +75,7 @@ def test_interruption_is_propagated(ask: Ask, monkeypatch: pytest.MonkeyPatch) -
     def interrupted(plan: object, **_) -> Prediction:
         return Prediction(outcome=Outcome(plan=plan, backend="model", interrupted=True), records=())  # type: ignore[arg-type]
 
-    monkeypatch.setattr("multicast_harness._internal.engine.runner.predict.predict", interrupted)
+    monkeypatch.setattr("_mcast.engine.runner.predict.predict", interrupted)
 
     with pytest.raises(KeyboardInterrupt):
         next(answers(ask("seed=1,2"), jobs=1))

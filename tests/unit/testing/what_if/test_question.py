@@ -3,8 +3,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.testing.what_if.question import Question, VaryError, read_axes
+
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.testing.what_if.question import Question, VaryError, read_axes
 
 Ask = Callable[..., Question]
 

@@ -1,8 +1,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.testing.what_if.paths import PathError, parse
+
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.testing.what_if.paths import PathError, parse
 
 
 def places(text: str, variant: LoadedVariant) -> list[str]:

@@ -7,9 +7,10 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.testing.what_if.answer import answers
-from multicast_harness._internal.testing.what_if.question import Question
-from multicast_harness._internal.testing.what_if.table import ResultTable, as_csv, as_data, text
+
+from _mcast.testing.what_if.answer import answers
+from _mcast.testing.what_if.question import Question
+from _mcast.testing.what_if.table import ResultTable, as_csv, as_data, text
 
 Ask = Callable[..., Question]
 

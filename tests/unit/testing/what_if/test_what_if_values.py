@@ -3,8 +3,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.source import to_data
-from multicast_harness._internal.testing.what_if.values import MAX_VALUES, ValuesError, read
+
+from _mcast.scenario.source import to_data
+from _mcast.testing.what_if.values import MAX_VALUES, ValuesError, read
 
 PLACE = Path("--vary a=b")
 

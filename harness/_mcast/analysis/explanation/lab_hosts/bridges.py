@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from ..model import Hop, HopKind
 from ..reasons import sentences
 from ..subject import TracedDatagram

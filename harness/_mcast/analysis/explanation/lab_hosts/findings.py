@@ -10,10 +10,10 @@ import math
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.host_checks import HostChecked
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.types.routing import stays_on_link
+from _mcast.analysis.observations.host_checks import HostChecked
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.plan.types.routing import stays_on_link
 from ..firewalls import (
     describe_changers,
     describe_programs,

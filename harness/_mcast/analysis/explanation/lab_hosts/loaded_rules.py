@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.plan.router_rules import RouterFirewall, firewall_at, has_only_rules
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.plan.router_rules import RouterFirewall, firewall_at, has_only_rules
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.model import PlanHost
 from ..subject import TracedDatagram
 
 

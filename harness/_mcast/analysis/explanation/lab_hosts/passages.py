@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
-from multicast_harness._internal.plan.types.model import PlanHost, PlanStream
+from _mcast.plan.types.model import PlanHost, PlanStream
 from ..receiver_groups import is_watched_at_interface
 from ..routed_path import has_other_route, networks
 from ..subject import TracedDatagram

@@ -11,14 +11,14 @@ from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Address, ip_address
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Membership
-from multicast_harness._internal.analysis.observations.multicast import FlowSeen
-from multicast_harness._internal.net.protocols.effects import FilterMode
-from multicast_harness._internal.net.wire.datagrams import UDP_HEADER
-from multicast_harness._internal.net.wire.membership import is_automatic
-from multicast_harness._internal.plan.types.model import Cast, End, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.routing import stays_on_link
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Membership
+from _mcast.analysis.observations.multicast import FlowSeen
+from _mcast.net.protocols.effects import FilterMode
+from _mcast.net.wire.datagrams import UDP_HEADER
+from _mcast.net.wire.membership import is_automatic
+from _mcast.plan.types.model import Cast, End, PlanHost, PlanStream
+from _mcast.plan.types.routing import stays_on_link
 from ..model import Explanation, Hop, HopKind
 from ..network_state import NetworkState
 from ..reasons import sentences

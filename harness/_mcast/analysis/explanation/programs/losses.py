@@ -13,16 +13,11 @@ from dataclasses import replace
 from ipaddress import ip_address
 from itertools import islice
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.multicast import (
-    Channel,
-    FlowSeen,
-    MulticastLog,
-    SocketsSeen,
-)
-from multicast_harness._internal.analysis.observations.phrases import names
-from multicast_harness._internal.net.wire.membership import is_automatic
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.multicast import Channel, FlowSeen, MulticastLog, SocketsSeen
+from _mcast.analysis.observations.phrases import names
+from _mcast.net.wire.membership import is_automatic
+from _mcast.plan.types.model import PlanHost
 from ..lab_hosts.passages import Passage
 from ..model import Explanation, HopKind
 from ..network_state import NetworkState

@@ -10,9 +10,9 @@ from dataclasses import replace
 from ipaddress import ip_address
 from itertools import permutations, product
 
-from multicast_harness._internal.analysis.observations.multicast import Channel, FlowSeen, MulticastLog
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction
+from _mcast.analysis.observations.multicast import Channel, FlowSeen, MulticastLog
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.net.protocols.firewall.packet import UDP, Direction
 from ..firewalls import drops_datagram
 from ..model import Explanation, Hop, HopKind
 from ..network_state import NetworkState

@@ -7,19 +7,13 @@ from __future__ import annotations
 
 from ipaddress import ip_address
 
-from multicast_harness._internal.analysis.observations.multicast import (
-    BoundSocket,
-    Channel,
-    FlowSeen,
-    MulticastLog,
-    SocketsSeen,
-)
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.switch_log import read_filter
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
-from multicast_harness._internal.net.wire.membership import is_automatic
-from multicast_harness._internal.plan.types.model import PlanHost
-from multicast_harness._internal.text import abbreviate, count
+from _mcast.analysis.observations.multicast import BoundSocket, Channel, FlowSeen, MulticastLog, SocketsSeen
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.observations.switch_log import read_filter
+from _mcast.net.protocols.effects import FilterMode, SourceFilter
+from _mcast.net.wire.membership import is_automatic
+from _mcast.plan.types.model import PlanHost
+from _mcast.text import abbreviate, count
 from ..receiver_groups import NO_ROUTE_TO_GROUP, describe_group_limit
 
 JOIN_DELAY_S = 0.05

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.analysis.observations.multicast import Channel, MulticastFlow, MulticastLog
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.text import abbreviate, count
+from _mcast.analysis.observations.multicast import Channel, MulticastFlow, MulticastLog
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.text import abbreviate, count
 from ..model import Explanation
 from ..text import hop_lines
 

@@ -7,26 +7,26 @@ from dataclasses import replace
 from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterAddress
-from multicast_harness._internal.analysis.observations.phrases import describe_address_problem, format_time
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.plan.types.model import PlanStream
-from multicast_harness._internal.plan.types.outages import find_interface_faults
-from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterAddress
+from _mcast.analysis.observations.phrases import describe_address_problem, format_time
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.plan.types.model import PlanStream
+from _mcast.plan.types.outages import find_interface_faults
+from _mcast.plan.workloads.probe_replies import unicast_stream_number
 from ..model import Explanation
 from ..steps import describe_interface_fault
 from ..subject import TracedDatagram
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from _mcast.plan.workloads.corosync import PlanCorosync
 
 
 def cluster_of(case: TracedDatagram) -> PlanCorosync | None:
     """Return the cluster whose message is traced, or None for other traffic."""
     if not case.network.plan.tools:
         return None
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     for tool in case.network.plan.tools:
         if isinstance(tool, PlanCorosync) and case.stream.number in (

@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
-from multicast_harness._internal.plan.types.model import Cast
-from multicast_harness._internal.plan.workloads.cluster_pace import totem_mtu
-from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.config.cluster import Transport
+from _mcast.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
+from _mcast.plan.types.model import Cast
+from _mcast.plan.workloads.cluster_pace import totem_mtu
+from _mcast.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
 from ..hosts import receiver_hop, tool_sender_hop
 from ..knet import KnetTracer, LinkTrace
 from ..reasons import sentences

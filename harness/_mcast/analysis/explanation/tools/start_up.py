@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.plan.types.model import PlanStream
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.plan.types.model import PlanStream
 
 
 def skip_start_up(history: History, stream: PlanStream, sender: str, receiver: str, at_s: float) -> float:

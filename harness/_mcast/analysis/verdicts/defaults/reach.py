@@ -11,13 +11,13 @@ import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.model import Record, TableUpdate
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.snooping_settings import snooping_configurations
-from multicast_harness._internal.plan.steps.frame_paths import FramePaths
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.model import Record, TableUpdate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.steps.frame_paths import FramePaths
+from _mcast.plan.types.impairment import FrameKind
+from _mcast.plan.types.model import (
     ActionKind,
     Audience,
     Cast,
@@ -27,7 +27,7 @@ from multicast_harness._internal.plan.types.model import (
     Plan,
     Subject,
 )
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.plan.types.tools import PlanTool
 from ..host_load import end_time_s
 from ..paths import networks_until
 from .vendor_defaults import EXACT_RULES
@@ -142,7 +142,7 @@ def _uses_multicast(plan: Plan) -> bool:
 def _is_unicast_cluster(tool: PlanTool) -> bool:
     if tool.program != "corosync":
         return False
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     assert isinstance(tool, PlanCorosync)
     transports = {*tool.transports, *(tool.on(node).transport for node in tool.hosts)}

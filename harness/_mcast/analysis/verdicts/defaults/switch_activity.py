@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.observations.model import Mode, TableUpdate
-from multicast_harness._internal.analysis.observations.switch_log import Event
-from multicast_harness._internal.net.protocols.causes import UNEXPLAINED, CauseKind
+from _mcast.analysis.observations.model import Mode, TableUpdate
+from _mcast.analysis.observations.switch_log import Event
+from _mcast.net.protocols.causes import UNEXPLAINED, CauseKind
 
 _MEMBER_AGED = UNEXPLAINED | {CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED, CauseKind.MEMBER_AGED_IN_TURN}
 _WAITS_FOR_QUERIER = {CauseKind.NO_QUERIER_KNOWN, CauseKind.FIRST_QUERY, CauseKind.NO_ROUTER_PORT_KNOWN}

@@ -17,22 +17,17 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.net.protocols.dialect import (
-    Dialect,
-    is_link_local_group,
-    never_pruned,
-    source_specific,
-)
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, RelayTo, SnoopingConfig
-from multicast_harness._internal.net.wire.ethernet import multicast_mac
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.pim import Hello
-from multicast_harness._internal.plan.types.model import Action, ActionKind, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.routing import following_interfaces, proxy_upstreams
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.analysis.observations.history import History
+from _mcast.net.protocols.dialect import Dialect, is_link_local_group, never_pruned, source_specific
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import FloodUntil, RelayTo, SnoopingConfig
+from _mcast.net.wire.ethernet import multicast_mac
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.pim import Hello
+from _mcast.plan.types.model import Action, ActionKind, PlanHost, PlanStream
+from _mcast.plan.types.routing import following_interfaces, proxy_upstreams
+from _mcast.scenario.profiles import DataPlane
 from ..paths import egress_ports, networks_until, reachable_switches
 from .switch_activity import Activity, replay
 

@@ -5,17 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.filtering import (
-    dropping_rule,
-    query_packet,
-    report_packet,
-    report_source,
-)
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from _mcast.net.protocols.firewall.host import HostFirewall
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.filtering import dropping_rule, query_packet, report_packet, report_source
+from _mcast.plan.types.model import Plan, PlanHost
 
 
 def is_filtered(plan: Plan, host: PlanHost, group: Address, queriers: Iterable[Address]) -> bool:

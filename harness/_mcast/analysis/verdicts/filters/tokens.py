@@ -8,20 +8,15 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    LOOPBACK,
-    ConntrackState,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.plan.router_rules import RouterFirewall, firewall_at
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.analysis.observations.history import History
+from _mcast.config.cluster import Transport
+from _mcast.net.protocols.firewall.frames import udp_packet
+from _mcast.net.protocols.firewall.packet import LOOPBACK, ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.net.protocols.fragments import packet_sizes
+from _mcast.plan.router_rules import RouterFirewall, firewall_at
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
 
 _HOPS = 64
 

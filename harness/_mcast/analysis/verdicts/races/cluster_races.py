@@ -13,22 +13,18 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise, product
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    ClusterLink,
-    ClusterLost,
-    ToolRecord,
-)
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.quorum.qdevice import START_AFTER_S
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
-from multicast_harness._internal.plan.snooping_settings import snooping_configurations
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import ActionKind, Expectation, ExpectCluster
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.quorum_rules import device_config
-from multicast_harness._internal.site.cluster import Transport
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterLink, ClusterLost, ToolRecord
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import Transport
+from _mcast.net.protocols.quorum.qdevice import START_AFTER_S
+from _mcast.net.protocols.totem.effects import GatherReason
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.types.impairment import FrameKind
+from _mcast.plan.types.model import ActionKind, Expectation, ExpectCluster
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.quorum_rules import device_config
 from ..availability import Availability, Period, clipped
 from ..cluster_periods import evaluate_cluster_expectation
 from ..filters.tokens import has_stateful_token_filter

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp, TableUpdate
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.types.model import Action, ActionKind, Plan
 from ..defaults.vendor_defaults import Domain, Evaluated
 
 _REPEAT_S = 10.0

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.neighbours import PROBES_S
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.neighbours import PROBES_S
+from _mcast.plan.types.model import (
     Cast,
     Expectation,
     ExpectConnections,

@@ -11,20 +11,16 @@ from collections.abc import Iterator
 from functools import cached_property
 from itertools import product
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Mode, QueueLoad, TableUpdate
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.causes import CauseKind
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
-    GroupLimit,
-    RelayTo,
-    SnoopingConfig,
-)
-from multicast_harness._internal.plan.snooping_settings import snooping_configurations
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, physical_link
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Mode, QueueLoad, TableUpdate
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.causes import CauseKind
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.types.impairment import FrameKind, Impairment, physical_link
+from _mcast.plan.types.model import (
     ActionKind,
     End,
     Expectation,
@@ -37,10 +33,10 @@ from multicast_harness._internal.plan.types.model import (
     Plan,
     PlanStream,
 )
-from multicast_harness._internal.plan.types.routing import following_interfaces
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.plan.types.routing import following_interfaces
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.probe_replies import all_reply_streams
+from _mcast.scenario.profiles import DataPlane
 from ..defaults.vendor_defaults import Domain, Evaluated
 from ..pairs import Pair, select
 from .kernel_races import depends_on_bond_return, depends_on_bridge_race, may_omit_older_member
@@ -175,7 +171,7 @@ class RandomOutcomes:
         return any(self._competes_for(load, pair, evaluated) for load, pair in product(loads.values(), pairs))
 
     def _competes_for(self, load: QueueLoad, pair: Pair, evaluated: Evaluated) -> bool:
-        from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
+        from _mcast.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
 
         if self._overtakes(pair.stream, load):
             return False
@@ -218,7 +214,7 @@ class RandomOutcomes:
 
     def _is_random(self, pair: Pair, at_s: float, evaluated: Evaluated, *, is_load: bool) -> bool:
         """Return whether the delivery of the evaluated datagram before or after ``at_s`` is random."""
-        from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
+        from _mcast.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
 
         number = pair.stream.sequence_at(at_s)
         for sent_s in map(pair.stream.sent_at, (number - 1, number)):

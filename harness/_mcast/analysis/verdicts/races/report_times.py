@@ -7,10 +7,10 @@ from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
-from multicast_harness._internal.net.protocols.causes import CauseKind
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp, TableUpdate
+from _mcast.net.protocols.causes import CauseKind
+from _mcast.net.protocols.dialect import Dialect
 
 _REPETITION_S = {
     (Dialect.IGMP, "report v1"): 10.0,

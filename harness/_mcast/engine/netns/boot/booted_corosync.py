@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from syslog import LOG_NOTICE
 
-from multicast_harness._internal.engine.common.corosync_log import RingLogged, StartFailed
-from multicast_harness._internal.engine.common.daemon_messages import DaemonMessages
-from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
-from multicast_harness._internal.engine.node_programs.corosync_node import identify_host
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.probes.program import Event, ProbeExited
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.corosync_messages import LINK_CONFIGURED
+from _mcast.config.corosync_messages import LINK_CONFIGURED
+from _mcast.engine.common.corosync_log import RingLogged, StartFailed
+from _mcast.engine.common.daemon_messages import DaemonMessages
+from _mcast.engine.common.probe_records import HostToolRecorder
+from _mcast.engine.node_programs.corosync_node import identify_host
+from _mcast.errors import LabError
+from _mcast.net.protocols.probes.program import Event, ProbeExited
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..workloads.probe_output import ToolOutput
 from .systemd_journal import JournalEntry, SystemEvent
 

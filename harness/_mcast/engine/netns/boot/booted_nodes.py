@@ -6,14 +6,14 @@ from collections import Counter
 from collections.abc import Callable
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.boots import BootErrorKind, BootFinished
-from multicast_harness._internal.engine.common.base import Emit, Options
-from multicast_harness._internal.engine.common.programs import node_folder
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S, JOURNAL_DELAY_S
-from multicast_harness._internal.plan.types.fencing import ResetCause
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from _mcast.analysis.observations.boots import BootErrorKind, BootFinished
+from _mcast.engine.common.base import Emit, Options
+from _mcast.engine.common.programs import node_folder
+from _mcast.errors import LabError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.booting import BOOT_LIMIT_S, JOURNAL_DELAY_S
+from _mcast.plan.types.fencing import ResetCause
+from _mcast.plan.types.model import Action, ActionKind, Plan
 from ..fencing.node_resets import NodeResets
 from ..network.devices import Devices
 from ..recording.clock import Clock

@@ -5,9 +5,9 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
 from ..linux.interfaces import ADDRESS_CHANGES, find_address
 from ..linux.netlink import NetlinkSocket, NotificationsLostError
 from ..workloads.traffic import Enter, TrafficSockets

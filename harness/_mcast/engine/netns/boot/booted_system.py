@@ -7,22 +7,16 @@ import signal
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 
-from multicast_harness._internal.analysis.observations.boots import BootError, BootErrorKind, JournalLine
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.programs import StartProgram
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.system_calls import pidfd_send_signal
+from _mcast.analysis.observations.boots import BootError, BootErrorKind, JournalLine
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.programs import StartProgram
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.system_calls import pidfd_send_signal
 from ..recording.clock import Clock
 from ..sandbox.sandboxes import Sandboxes
 from ..workloads.probe_process import OutputLines
 from .system_files import LAST_UNIT
-from .systemd_journal import (
-    BOOT_SCRIPT,
-    BootLog,
-    JournalEntry,
-    LoggedError,
-    parse_entry,
-)
+from .systemd_journal import BOOT_SCRIPT, BootLog, JournalEntry, LoggedError, parse_entry
 
 
 class BootedSystem:

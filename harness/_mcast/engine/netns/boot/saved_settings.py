@@ -6,7 +6,7 @@ import os
 import stat
 from contextlib import suppress
 
-from multicast_harness._internal.site.scripts.boot_limits import find_limits, may_have_limits
+from _mcast.config.boot_limits import find_limits, may_have_limits
 from ..sandbox.sandboxes import Sandboxes
 
 Setting = tuple[str, str]

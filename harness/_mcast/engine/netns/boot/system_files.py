@@ -8,11 +8,11 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from multicast_harness._internal.engine.node_programs.corosync_node import KEEP_HEAP
-from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.types.booting import JOURNAL_DELAY_S
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.engine.node_programs.corosync_node import KEEP_HEAP
+from _mcast.engine.node_programs.isolation import is_virtual_time
+from _mcast.errors import LabError
+from _mcast.plan.types.booting import JOURNAL_DELAY_S
+from _mcast.plan.types.model import Plan
 from ..sandbox.image_root import NodeFile
 
 LAST_UNIT = "mcast-journal.service"

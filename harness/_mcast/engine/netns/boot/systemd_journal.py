@@ -11,11 +11,11 @@ from collections import defaultdict, deque
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.analysis.observations.boots import BootErrorKind
-from multicast_harness._internal.plan.types.booting import SYSTEMD
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.linux_commands import is_namespace_sysctl
-from multicast_harness._internal.terminal import strip_controls
+from _mcast.analysis.observations.boots import BootErrorKind
+from _mcast.config.linux_commands import is_namespace_sysctl
+from _mcast.plan.types.booting import SYSTEMD
+from _mcast.secrets import redact
+from _mcast.terminal import strip_controls
 
 _FIELDS = (
     "MESSAGE,MESSAGE_ID,PRIORITY,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT,_PID,JOB_ID,JOB_RESULT,EXIT_CODE,"

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from multicast_harness._internal.analysis.observations.model import Phase, Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.errors import ArgumentError, HostError
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import PeerKind, Plan, Port
+from _mcast.analysis.observations.model import Phase, Remark
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.real_switch import RealSwitch
+from _mcast.errors import ArgumentError, HostError
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import PeerKind, Plan, Port
 from .cabling_check import CablingError
 from .ports import ExternalPort, open_ports
 from .preflight import Preflight

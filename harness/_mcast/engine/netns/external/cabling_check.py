@@ -12,9 +12,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import permutations
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.packet import Frame
-from multicast_harness._internal.net.wire import ethernet
+from _mcast.errors import HostError
+from _mcast.net.sockets.packet import Frame
+from _mcast.net.wire import ethernet
 from .ports import ExternalPort, receive_frames
 
 _ETHERTYPE_EXPERIMENTAL = 0x88B5

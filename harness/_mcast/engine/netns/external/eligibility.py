@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.errors import ArgumentError, HostError
-from multicast_harness._internal.net.sockets.interfaces import LocalInterface, interfaces, upper_interfaces
-from multicast_harness._internal.net.sockets.local_addresses import own_addresses
+from _mcast.errors import ArgumentError, HostError
+from _mcast.net.sockets.interfaces import LocalInterface, interfaces, upper_interfaces
+from _mcast.net.sockets.local_addresses import own_addresses
 
 _SHARED_KINDS = ("bridge", "bond", "team", "openvswitch", "macvlan", "macvtap", "ipvlan", "ipvtap")
 """The interface kinds that send their frames through other interfaces, which may be in use."""

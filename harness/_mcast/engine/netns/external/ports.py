@@ -20,10 +20,10 @@ from dataclasses import replace
 from enum import StrEnum
 from itertools import islice
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.protocols.storm_control import PortLimit, TokenBucket
-from multicast_harness._internal.net.sockets.interfaces import LocalInterface, interfaces
-from multicast_harness._internal.net.sockets.packet import (
+from _mcast.errors import HostError
+from _mcast.net.protocols.storm_control import PortLimit, TokenBucket
+from _mcast.net.sockets.interfaces import LocalInterface, interfaces
+from _mcast.net.sockets.packet import (
     PACKET_IGNORE_OUTGOING,
     PACKET_MR_PROMISC,
     PACKET_VNET_HDR,
@@ -33,7 +33,7 @@ from multicast_harness._internal.net.sockets.packet import (
     Tap,
     set_receive_mode,
 )
-from multicast_harness._internal.net.sockets.rtnetlink import parse_attributes
+from _mcast.net.sockets.rtnetlink import parse_attributes
 from ..linux import nft
 from ..linux.error_hints import EGRESS_HOOK
 from ..linux.link_states import get_link

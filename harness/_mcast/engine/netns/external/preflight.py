@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.net.sockets.interfaces import interfaces
+from _mcast.net.sockets.interfaces import interfaces
 from .cabling_check import check_addresses, check_cabling
 from .ports import ExternalPort, receive_frames
 from .survey import CONVERGENCE_S, LISTEN_S, Survey

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.net.protocols.listening.frames import PROTOCOL_UDP
-from multicast_harness._internal.net.sockets.packet import Frame
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, ipv6, mld
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Message, Query, addresses
+from _mcast.errors import ArgumentError
+from _mcast.net.protocols.listening.frames import PROTOCOL_UDP
+from _mcast.net.sockets.packet import Frame
+from _mcast.net.wire import ethernet, igmp, ipv4, ipv6, mld
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Message, Query, addresses
 
 LISTEN_S = 10.0
 CONVERGENCE_S = 60.0

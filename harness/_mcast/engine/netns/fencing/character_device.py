@@ -11,7 +11,7 @@ import struct
 from enum import IntEnum
 from typing import Protocol
 
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.net.sockets.loop import Loop
 
 _REQUEST = struct.Struct("=IIQQIIII")
 _REPLY = struct.Struct("=IiQ")

@@ -7,12 +7,12 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-from multicast_harness._internal.engine.kernels import cache as kernel_cache
-from multicast_harness._internal.engine.node_programs.isolation import WATCHDOG, is_virtual_time
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.fencing import ResetCause
-from multicast_harness._internal.plan.types.model import Action, ActionKind
+from _mcast.engine.kernels import cache as kernel_cache
+from _mcast.engine.node_programs.isolation import WATCHDOG, is_virtual_time
+from _mcast.errors import HostError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.fencing import ResetCause
+from _mcast.plan.types.model import Action, ActionKind
 from .character_device import CharacterDevice
 from .node_resets import NodeResets
 from .power_switch import PowerSwitch

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import NodeBooted, NodeReset, Remark
-from multicast_harness._internal.analysis.observations.phrases import describe_reset, format_time
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.fencing import BOOT_S, ResetCause
-from multicast_harness._internal.plan.types.model import Action, Plan
-from multicast_harness._internal.plan.types.resets import PowerChange, ResetTracker, with_resets
+from _mcast.analysis.observations.model import NodeBooted, NodeReset, Remark
+from _mcast.analysis.observations.phrases import describe_reset, format_time
+from _mcast.engine.common.base import Emit
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.fencing import BOOT_S, ResetCause
+from _mcast.plan.types.model import Action, Plan
+from _mcast.plan.types.resets import PowerChange, ResetTracker, with_resets
 from ..recording.clock import Clock
 
 

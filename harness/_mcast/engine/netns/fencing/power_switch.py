@@ -7,9 +7,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.engine.node_programs import fence_agent
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.fencing import POWER_SWITCH_S, ResetCause
+from _mcast.engine.node_programs import fence_agent
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.fencing import POWER_SWITCH_S, ResetCause
 from ..linux.namespaces import inside
 from .node_resets import NodeResets
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import os
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HostError
+from _mcast.plan.types.fencing import FencingKind
+from _mcast.plan.types.model import Plan
 
 _USE_VIRTUAL_TIME = "use --backend virtual, or --harness-backend=virtual with pytest"
 

@@ -13,7 +13,7 @@ from enum import IntEnum
 from functools import partial
 from itertools import count
 
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.loop import Alarm, Loop
 
 DEFAULT_TIMEOUT_S = 60
 MAX_TIMEOUT_S = 65535

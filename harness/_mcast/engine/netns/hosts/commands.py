@@ -16,10 +16,10 @@ from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
-from multicast_harness._internal.site.ovs_commands import VSCTL
+from _mcast.config.linux_commands import LinuxCommand, sysctl_path
+from _mcast.config.ovs_commands import VSCTL
+from _mcast.errors import LabError
+from _mcast.net.sockets.system_calls import memfd_create
 from ..linux.tools import PATH
 
 LIMIT_S = 10.0

@@ -17,16 +17,16 @@ import socket
 from collections import deque
 from collections.abc import Iterable
 
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Effect, Send, SourceFilter
-from multicast_harness._internal.net.protocols.host import MembershipHost
-from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Effect, Send, SourceFilter
+from _mcast.net.protocols.host import MembershipHost
+from _mcast.net.protocols.interface_state import InterfaceFilters
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanHost
 from ..recording.clock import Clock
 from .kernel_report_filter import OWN_MARK, mute_kernel
 

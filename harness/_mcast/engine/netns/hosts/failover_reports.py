@@ -9,15 +9,15 @@ from __future__ import annotations
 
 import random
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Send, SourceFilter
-from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
-from multicast_harness._internal.net.sockets.memberships import read_table, source_filters
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, Send, SourceFilter
+from _mcast.net.protocols.host import NO_SOURCE, MembershipHost
+from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.interface_state import InterfaceFilters
+from _mcast.net.sockets.memberships import read_table, source_filters
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import PlanHost
 from ..linux.sockets import announce, index_of
 from .router import StackSender
 

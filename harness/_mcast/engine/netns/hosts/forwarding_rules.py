@@ -12,19 +12,19 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.errors import HostRefusedError
-from multicast_harness._internal.net.protocols.firewall.frames import datagram_from_frame
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.site.linux_commands import adds_tc_filter
+from _mcast.config.linux_commands import adds_tc_filter
+from _mcast.engine.common.guest import is_guest_kernel
+from _mcast.errors import HostRefusedError
+from _mcast.net.protocols.firewall.frames import datagram_from_frame
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.model import Plan
 from ..linux.netlink import HEADER, NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.router_rules import RouterFirewall
+    from _mcast.plan.router_rules import RouterFirewall
 
 _NFTABLES_CHANGES = 7
 """NFNLGRP_NFTABLES (linux/netfilter/nfnetlink.h)."""
@@ -39,7 +39,7 @@ class ForwardingRules:
 
     def __init__(self, plan: Plan, router: str, loop: Loop) -> None:
         # The parsers are slow to import, so they are loaded before the lab runs, but only if it has a router.
-        from multicast_harness._internal.plan.router_rules import RouterFirewall  # noqa: PLC0415
+        from _mcast.plan.router_rules import RouterFirewall  # noqa: PLC0415
 
         self._parse_rules = partial(RouterFirewall, plan, router)
         self._router = router

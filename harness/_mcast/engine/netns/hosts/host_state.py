@@ -8,12 +8,12 @@ import time
 from collections.abc import Sequence
 from functools import partial
 
-from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.errors import HostError, RuleRejectedError
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import End, Plan, PlanHost
-from multicast_harness._internal.site.linux_commands import LinuxCommand
-from multicast_harness._internal.site.ovs_commands import VSCTL
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.config.ovs_commands import VSCTL
+from _mcast.engine.common.guest import is_guest_kernel
+from _mcast.errors import HostError, RuleRejectedError
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.model import End, Plan, PlanHost
 from ..links.fabric import Fabric
 from ..linux.interfaces import find_address, is_up
 from ..linux.namespaces import inside

@@ -11,10 +11,10 @@ import socket
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.guest import guest_has_ovs_datapath
-from multicast_harness._internal.errors import HostRefusedError
-from multicast_harness._internal.site.linux_commands import LinuxCommand
-from multicast_harness._internal.site.ovs_commands import SEPARATOR, VSCTL, check_vsctl, created_bridges
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.config.ovs_commands import SEPARATOR, VSCTL, check_vsctl, created_bridges
+from _mcast.engine.common.guest import guest_has_ovs_datapath
+from _mcast.errors import HostRefusedError
 from ..linux.offload import compute_checksums
 from ..switches.vswitchd import Daemons
 from .commands import CommandResult, run_program

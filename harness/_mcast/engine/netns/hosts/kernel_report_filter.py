@@ -9,7 +9,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Iterable, Mapping
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
+from _mcast.net.protocols.dialect import Dialect
 from ..linux.error_hints import EGRESS_HOOK
 from ..linux.matches import IGMP, MLD
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket

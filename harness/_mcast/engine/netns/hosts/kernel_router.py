@@ -13,10 +13,10 @@ from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanHost
-from multicast_harness._internal.plan.types.routing import PlanRoute, Routing
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanHost
+from _mcast.plan.types.routing import PlanRoute, Routing
 from ..linux.sockets import index_of
 
 _MAX_INTERFACES = 32

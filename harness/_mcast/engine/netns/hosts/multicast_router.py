@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 
-from multicast_harness._internal.net.protocols.effects import TableChange
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.types.multicast_paths import find_ingress_interfaces, routed_streams
-from multicast_harness._internal.plan.types.routing import Routing, proxy_upstreams
+from _mcast.net.protocols.effects import TableChange
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.types.multicast_paths import find_ingress_interfaces, routed_streams
+from _mcast.plan.types.routing import Routing, proxy_upstreams
 from .forwarding_rules import ForwardingRules
 from .kernel_router import KernelRouter, can_forward
 from .proxy_joins import ProxyJoins

@@ -9,8 +9,8 @@ from __future__ import annotations
 import socket
 from contextlib import suppress
 
-from multicast_harness._internal.engine.common.forged_frames import frame_of
-from multicast_harness._internal.plan.types.model import Forgery
+from _mcast.engine.common.forged_frames import frame_of
+from _mcast.plan.types.model import Forgery
 from .kernel_report_filter import OWN_MARK
 
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 import socket
 from contextlib import suppress
 
-from multicast_harness._internal.net.protocols.effects import FilterMode, TableChange
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector, change_membership
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.net.protocols.effects import FilterMode, TableChange
+from _mcast.net.sockets.groups import InterfaceSelector, change_membership
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanHost
 from ..linux.sockets import index_of
 
 _Join = tuple[Address, Address | None]

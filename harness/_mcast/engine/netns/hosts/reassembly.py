@@ -6,16 +6,12 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import ReassemblyState
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.fragments import (
-    REASSEMBLY_TIMEOUT_S,
-    SYSCTL_PREFIX,
-    scaled_timeout_s,
-)
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import ReassemblyState
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.fragments import REASSEMBLY_TIMEOUT_S, SYSCTL_PREFIX, scaled_timeout_s
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.fragmented_flows import fragmented_flows
+from _mcast.plan.types.model import Plan
 from ..recording.clock import Clock
 
 _POLL_REAL_S = 0.1

@@ -11,19 +11,19 @@ import socket
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.host_queriers import QuerierRole
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Effect, Send
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.groups import sockaddr
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.host_queriers import QuerierRole
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Effect, Send
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.groups import sockaddr
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire import ethernet, ipv4, ipv6
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PeerKind, Plan, PlanHost
 from ..linux.interfaces import interface_of
 from ..linux.sockets import index_of, open_raw_sender
 from ..recording.clock import Clock

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.site.rule_files import LoadError, Requirement
+from _mcast.config.rule_files import LoadError, Requirement
 
 _NFT_ERROR = re.compile(r"^\S*:(\d+):(\d+)-(\d+): Error: (.*)", re.MULTILINE)
 _XTABLES_LINE = re.compile(r"\s*(?:Error occurred at line: |expected at line |\bline )(\d+)(?: failed)?:?")

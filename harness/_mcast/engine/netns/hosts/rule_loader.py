@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from multicast_harness._internal.engine.child_process import call_in_child
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
-from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile, count_open_braces
+from _mcast.config.linux_commands import LinuxCommand, check_command
+from _mcast.config.rule_files import LoadError, Requirement, RuleFile, count_open_braces
+from _mcast.engine.child_process import call_in_child
+from _mcast.errors import HostError, LabError
 from ..linux.userns import isolate
 from .commands import find_tool, run_commands
 from .rule_errors import parse_errors

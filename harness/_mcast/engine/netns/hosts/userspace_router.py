@@ -12,9 +12,9 @@ from contextlib import suppress
 from functools import partial
 from itertools import islice
 
-from multicast_harness._internal.net.sockets.bpf import DATA_TO_GROUPS, MAX_FRAME, attach, without_truncation
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import (
+from _mcast.net.sockets.bpf import DATA_TO_GROUPS, MAX_FRAME, attach, without_truncation
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import (
     ETH_P_ALL,
     PACKET_IGNORE_OUTGOING,
     PACKET_VNET_HDR,
@@ -23,11 +23,11 @@ from multicast_harness._internal.net.sockets.packet import (
     grow_buffer,
     newly_dropped,
 )
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.routed import destination_and_hops, forwarded, source_of
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import PlanHost
-from multicast_harness._internal.plan.types.routing import Routing
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.routed import destination_and_hops, forwarded, source_of
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import PlanHost
+from _mcast.plan.types.routing import Routing
 from ..linux.interfaces import interface_of
 from .forwarding_rules import ForwardingRules
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Protocol
 
-from multicast_harness._internal.plan.types.bonds import BondOptions
+from _mcast.plan.types.bonds import BondOptions
 from ..linux import layers, link_states, messages
 from ..linux.link_states import OperState
 from ..linux.namespaces import inside

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import count
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from ..linux.messages import VethEnd
 from ..linux.sockets import INTERFACE, INTERFACE_INDEX
 from .wiring import HOST_BRIDGE_PORT, BundleSpec, End, HostSpec, LinkSpec, SwitchSpec

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from socket import if_nameindex
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from ..linux import messages
 from ..linux.namespaces import create_namespace, inside
 from ..linux.netlink import NetlinkSocket

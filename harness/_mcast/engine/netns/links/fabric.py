@@ -17,10 +17,10 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.wire import ipv6
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.topology.static_routes import ABSENT_GATEWAY
+from _mcast.errors import LabError
+from _mcast.net.wire import ipv6
+from _mcast.net.wire.membership import Address
+from _mcast.plan.topology.static_routes import ABSENT_GATEWAY
 from ..linux import host_ipv6, link_states, messages
 from ..linux.link_states import LinkState, OperState
 from ..linux.messages import HostSettings

@@ -11,10 +11,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count, product
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
-from multicast_harness._internal.plan.types.filtering import LinkFilter, link_filters
-from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
-from multicast_harness._internal.plan.types.model import End, Plan
+from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
+from _mcast.plan.types.filtering import LinkFilter, link_filters
+from _mcast.plan.types.filters import FilterRule, SwitchFilter
+from _mcast.plan.types.model import End, Plan
 from ..linux import error_hints, matches, nft
 from ..linux.messages import name_field
 from ..linux.namespaces import inside

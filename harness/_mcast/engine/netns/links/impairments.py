@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from functools import cached_property
 
-from multicast_harness._internal.errors import HostRefusedError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.bonds import PlanBond
-from multicast_harness._internal.plan.types.devices import BLOCKING_PORT, MemberState
-from multicast_harness._internal.plan.types.live_ports import by_interface
-from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan, PlanHost, Port
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.errors import HostRefusedError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.bonds import PlanBond
+from _mcast.plan.types.devices import BLOCKING_PORT, MemberState
+from _mcast.plan.types.live_ports import by_interface
+from _mcast.plan.types.model import End, ImpairedEnd, Plan, PlanHost, Port
+from _mcast.plan.workloads.real_programs import installed_clusters
+from _mcast.scenario.profiles import DataPlane
 from ..linux.namespaces import inside
 from ..linux.offload import compute_checksums
 from .fabric import Fabric

@@ -23,16 +23,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
 
-from multicast_harness._internal.errors import HostRefusedError
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.live_ports import (
-    INNER_SUFFIX,
-    LiveMember,
-    LivePort,
-    PortStatus,
-    by_interface,
-)
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.errors import HostRefusedError
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.live_ports import INNER_SUFFIX, LiveMember, LivePort, PortStatus, by_interface
+from _mcast.plan.types.model import Plan
 from ..linux import layers, link_states
 from ..linux.link_states import OperState
 from ..linux.namespaces import inside

@@ -19,7 +19,7 @@ import struct
 from collections.abc import Iterable
 from contextlib import nullcontext
 
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from _mcast.plan.types.impairment import FrameKind, Impairment
 from ..linux.drop_log import LOG_DROP
 from ..linux.error_hints import EGRESS_HOOK, FORWARDING
 from ..linux.matches import IGMP, LAST_HOP, MLD

@@ -15,11 +15,11 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.live_ports import by_interface
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.types.partitions import Partition
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.live_ports import by_interface
+from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.types.partitions import Partition
+from _mcast.scenario.profiles import DataPlane
 from ..linux import matches, nft
 from ..linux.interfaces import ADDRESS_CHANGES, all_addresses
 from ..linux.namespaces import inside

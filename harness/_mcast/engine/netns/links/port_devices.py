@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
-from multicast_harness._internal.plan.types.bonds import BondOptions
-from multicast_harness._internal.plan.types.live_ports import LiveMember, LivePort, PortVlan
+from _mcast.net.protocols.link_aggregation import HashPolicy
+from _mcast.plan.types.bonds import BondOptions
+from _mcast.plan.types.live_ports import LiveMember, LivePort, PortVlan
 from ..linux import layers, messages
 from ..linux.netlink import NetlinkSocket
 from .cabling import MAX_MTU

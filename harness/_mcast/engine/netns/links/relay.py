@@ -20,16 +20,11 @@ from functools import partial
 from itertools import count
 from random import Random
 
-from multicast_harness._internal.engine.common.link_queue import (
-    BulkPorts,
-    LinkQueue,
-    corrupt_frame,
-    traits_of,
-)
-from multicast_harness._internal.engine.common.rate_queue import RateQueue, RateQueues
-from multicast_harness._internal.net.sockets.bpf import MAX_FRAME
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.sockets.packet import (
+from _mcast.engine.common.link_queue import BulkPorts, LinkQueue, corrupt_frame, traits_of
+from _mcast.engine.common.rate_queue import RateQueue, RateQueues
+from _mcast.net.sockets.bpf import MAX_FRAME
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.packet import (
     ANCILLARY_BYTES,
     ETH_P_ALL,
     PACKET_AUXDATA,
@@ -42,8 +37,8 @@ from multicast_harness._internal.net.sockets.packet import (
     newly_dropped,
     stripped_tag,
 )
-from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.model import End
+from _mcast.plan.types.impairment import Impairment
+from _mcast.plan.types.model import End
 from ..linux.namespaces import inside
 from .fabric import Fabric
 from .relay_bypass import Bypass

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from socket import if_nameindex
 
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.net.sockets.loop import Loop
 from ..linux import error_hints, nft
 from ..linux.interfaces import LINK_CHANGES, carriers
 from ..linux.messages import set_link

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address
 from typing import Protocol
 
-from multicast_harness._internal.plan.topology.static_routes import StaticRoute
-from multicast_harness._internal.plan.types.bonds import BondOptions
+from _mcast.plan.topology.static_routes import StaticRoute
+from _mcast.plan.types.bonds import BondOptions
 from ..linux.host_ipv6 import HostIPv6
 from ..linux.messages import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
 

@@ -12,7 +12,7 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from .namespaces import inside
 
 IFA_F_NODAD = 0x02

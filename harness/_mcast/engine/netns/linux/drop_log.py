@@ -8,7 +8,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Iterator
 
-from multicast_harness._internal.net.sockets.rtnetlink import parse_attributes
+from _mcast.net.sockets.rtnetlink import parse_attributes
 from .netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
 from .nft import attribute, expression
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import errno
 import traceback
 
-from multicast_harness._internal.errors import HostRefusedError
+from _mcast.errors import HostRefusedError
 
 NETWORKS = (
     "use a kernel with CONFIG_NET_NS, CONFIG_VETH and CONFIG_BRIDGE_IGMP_SNOOPING (modprobe veth bridge)"

@@ -10,9 +10,9 @@ import fcntl
 import socket
 import struct
 
-from multicast_harness._internal.net.sockets.local_addresses import own_addresses
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.net.sockets.local_addresses import own_addresses
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanHost
 from .netlink import HEADER, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NetlinkSocket, attributes
 
 _SIOCSIFFLAGS = 0x8914

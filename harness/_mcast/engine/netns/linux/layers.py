@@ -12,8 +12,8 @@ import sys
 from collections.abc import Mapping, Sequence
 from functools import cache
 
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
-from multicast_harness._internal.plan.types.bonds import BondOptions
+from _mcast.net.protocols.link_aggregation import HashPolicy
+from _mcast.plan.types.bonds import BondOptions
 from .namespaces import create_namespace, inside
 from .netlink import (
     HEADER,

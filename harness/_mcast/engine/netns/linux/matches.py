@@ -7,8 +7,8 @@ rule has already excluded packets of other protocols.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.wire.ethernet import multicast_mac
-from multicast_harness._internal.net.wire.mld import ALL_NODES
+from _mcast.net.wire.ethernet import multicast_mac
+from _mcast.net.wire.mld import ALL_NODES
 from .nft import Base, Cmp, Meta, Rule, compare, mask, meta, payload
 
 ETHERTYPE_IPV4 = b"\x08\x00"

@@ -16,9 +16,9 @@ from dataclasses import dataclass
 from enum import IntEnum
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import FilterMode, SourceFilter
+from _mcast.net.wire.membership import Address
 from .netlink import (
     HEADER,
     NLM_F_ACK,

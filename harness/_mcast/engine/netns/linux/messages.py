@@ -22,8 +22,8 @@ from pyroute2.netlink.rtnl.ifinfmsg import ifinfmsg
 from pyroute2.netlink.rtnl.ndmsg import NUD_PERMANENT, ndmsg
 from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.topology.static_routes import StaticRoute
+from _mcast.net.wire.membership import Address
+from _mcast.plan.topology.static_routes import StaticRoute
 from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST
 
 RTM_NEWLINK = 16

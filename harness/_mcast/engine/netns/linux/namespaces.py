@@ -16,9 +16,9 @@ from contextlib import contextmanager, suppress
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets import system_calls
-from multicast_harness._internal.net.sockets.system_calls import CLONE_NEWNET, unshare
+from _mcast.errors import HostError
+from _mcast.net.sockets import system_calls
+from _mcast.net.sockets.system_calls import CLONE_NEWNET, unshare
 
 PREFERRED_FD_LIMIT = 65536
 """The preferred limit on open file descriptors for a lab process.

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from types import TracebackType
 from typing import Self
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
 
 NETLINK_ROUTE = 0

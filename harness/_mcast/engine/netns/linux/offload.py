@@ -14,7 +14,7 @@ import struct
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
 
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.plan.types.model import PlanHost
 from .error_hints import SystemCallError
 from .interfaces import send_single_segments
 

@@ -10,14 +10,14 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets import groups
-from multicast_harness._internal.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector, sockaddr
-from multicast_harness._internal.net.sockets.memberships import read_table
-from multicast_harness._internal.net.sockets.packet import grow_buffer
-from multicast_harness._internal.net.wire import ethernet, ipv6
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanHost
+from _mcast.net.sockets import groups
+from _mcast.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
+from _mcast.net.sockets.groups import InterfaceSelector, sockaddr
+from _mcast.net.sockets.memberships import read_table
+from _mcast.net.sockets.packet import grow_buffer
+from _mcast.net.wire import ethernet, ipv6
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanHost
 from .interfaces import interface_of
 
 INTERFACE = "eth0"

@@ -14,13 +14,8 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.system_calls import (
-    CLONE_NEWNET,
-    CLONE_NEWNS,
-    CLONE_NEWUSER,
-    unshare,
-)
+from _mcast.errors import HostError
+from _mcast.net.sockets.system_calls import CLONE_NEWNET, CLONE_NEWNS, CLONE_NEWUSER, unshare
 from . import error_hints
 from .namespaces import create_namespace, current_namespace, setns
 
@@ -37,8 +32,8 @@ Tests substitute their own function to simulate other hosts.
 
 
 _TRIAL = """\
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.errors import HostError
+from _mcast.engine.netns.linux.userns import isolate
+from _mcast.errors import HostError
 try:
     isolate()
 except HostError as error:
@@ -120,8 +115,7 @@ def enter_user_namespace() -> None:
     if threads != 1:
         raise HostError(
             f"cannot enter a user namespace from a process with {threads} threads",
-            "run as root, or call multicast_harness._internal.engine.netns.linux.userns.isolate() "
-            "before any thread starts",
+            "run as root, or call _mcast.engine.netns.linux.userns.isolate() before any thread starts",
         )
     try:
         unshare(CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWNS)

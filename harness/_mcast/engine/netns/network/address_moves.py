@@ -7,12 +7,12 @@ import struct
 from contextlib import suppress
 from ipaddress import ip_network
 
-from multicast_harness._internal.net.sockets.local_addresses import OwnAddress, own_addresses
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.mld import ALL_NODES
-from multicast_harness._internal.plan.types.connections import AddressMove
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.net.sockets.local_addresses import OwnAddress, own_addresses
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.mld import ALL_NODES
+from _mcast.plan.types.connections import AddressMove
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.model import Plan
 from ..linux.interfaces import interface_of
 from .devices import Devices
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.engine.common.base import UnsupportedSetting
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.quorum_rules import device_users, find_block
+from _mcast.engine.common.base import UnsupportedSetting
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.quorum_rules import device_users, find_block
 
 
 def refusals(plan: Plan) -> Iterator[str]:

@@ -12,29 +12,20 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.analysis.observations.model import HostDisturbance, Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.settings.hosts import igmp_querier, sort_by_querier_address
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.model import (
-    Action,
-    End,
-    Forgery,
-    ImpairedEnd,
-    Plan,
-    PlanHost,
-    PlanStream,
-    PlanSwitch,
-)
-from multicast_harness._internal.plan.types.partitions import Partition
+from _mcast.analysis.observations.model import HostDisturbance, Remark
+from _mcast.engine.common.base import Emit
+from _mcast.errors import LabError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.settings.hosts import igmp_querier, sort_by_querier_address
+from _mcast.plan.types.devices import HostCommand
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.live_ports import LivePort
+from _mcast.plan.types.model import Action, End, Forgery, ImpairedEnd, Plan, PlanHost, PlanStream, PlanSwitch
+from _mcast.plan.types.partitions import Partition
 from ..external.ports import ExternalPort
 from ..hosts.host_state import HostStates
 from ..links.impairments import ImpairedLinks

@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Protocol, assert_never
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.types.model import Plan, PlanSwitch, PlanVxlan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.resolve.device_names import is_cable
+from _mcast.plan.types.model import Plan, PlanSwitch, PlanVxlan
+from _mcast.scenario.profiles import DataPlane
 from ..external.ports import ExternalPort
 from ..links.fabric import Fabric
 from ..links.wiring import HOST_BRIDGE_PORT

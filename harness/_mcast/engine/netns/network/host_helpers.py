@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Container
 from contextlib import AbstractContextManager
 
-from multicast_harness._internal.analysis.observations.model import UserspaceRouting
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.host_queriers import QuerierRole
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.settings.hosts import mld_version
-from multicast_harness._internal.plan.types.model import ActionKind, End, Plan, PlanHost
+from _mcast.analysis.observations.model import UserspaceRouting
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.host_queriers import QuerierRole
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.settings.hosts import mld_version
+from _mcast.plan.types.model import ActionKind, End, Plan, PlanHost
 from ..hosts.emulated_host import EmulatedHost
 from ..hosts.failover_reports import FailoverReporter
 from ..hosts.multicast_router import MulticastRouters

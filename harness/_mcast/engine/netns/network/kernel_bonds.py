@@ -10,14 +10,14 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import PortState, StepExecuted
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.bonds import REPORTS_EVERY_S, PlanBond, describe_failover
-from multicast_harness._internal.plan.types.live_ports import PortStatus
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.analysis.observations.model import PortState, StepExecuted
+from _mcast.engine.common.base import Emit
+from _mcast.errors import LabError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.bonds import REPORTS_EVERY_S, PlanBond, describe_failover
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.scenario.profiles import DataPlane
 from ..links.fabric import READY_LIMIT_S, Fabric
 from ..links.impairments import ImpairedLinks
 from ..links.wiring import End

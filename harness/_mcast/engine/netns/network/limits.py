@@ -12,19 +12,19 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.engine.common.base import UnsupportedSetting
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.net.wire.pim import Hello
-from multicast_harness._internal.plan.settings.hosts import UNSOLICITED_V3_S
-from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
-from multicast_harness._internal.scenario.profiles import DataPlane, load
+from _mcast.engine.common.base import UnsupportedSetting
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.snooping_config import FloodUntil, SnoopingConfig
+from _mcast.net.wire.membership import Query
+from _mcast.net.wire.pim import Hello
+from _mcast.plan.settings.hosts import UNSOLICITED_V3_S
+from _mcast.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
+from _mcast.plan.types.fencing import FencingKind
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
+from _mcast.scenario.profiles import DataPlane, load
 from ..hosts.router import WIRE_RESPONSE_S
 from . import relay_limits, router_limits
 

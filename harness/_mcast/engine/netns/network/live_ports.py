@@ -7,17 +7,13 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.types.live_ports import (
-    LivePort,
-    address_only_interfaces,
-    by_interface,
-)
-from multicast_harness._internal.plan.types.model import End, Plan, PlanHost
+from _mcast.analysis.observations.model import Remark
+from _mcast.engine.common.base import Emit
+from _mcast.name_matching import format_names
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.resolve.device_names import is_cable
+from _mcast.plan.types.live_ports import LivePort, address_only_interfaces, by_interface
+from _mcast.plan.types.model import End, Plan, PlanHost
 from ..links.fabric import Fabric
 from ..links.live_fabric import LiveFabric
 from ..linux import layers

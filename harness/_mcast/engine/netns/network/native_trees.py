@@ -5,13 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.analysis.observations.model import PortState
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.plan.types.live_ports import PortStatus
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.native_tree import NativeTree
+from _mcast.analysis.observations.model import PortState
+from _mcast.engine.common.base import Emit
+from _mcast.errors import LabError
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.native_tree import NativeTree
 from ..links.fabric import Fabric
 from ..linux import link_states
 from ..recording.clock import Clock

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.neighbours import (
+from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.net.wire.membership import Address
+from _mcast.plan.neighbours import (
     MAX_SCALED_SPEED,
     has_plain_hosts,
     multicast_clusters,
@@ -17,10 +18,9 @@ from multicast_harness._internal.plan.neighbours import (
     takes_unplanned_steps,
     unicast_traffic,
 )
-from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from _mcast.plan.topology.next_hops import NextHops, Routes
+from _mcast.plan.types.model import Cast, Plan, PlanHost
+from _mcast.plan.types.tools import PlanTool
 from ..hosts.commands import run_commands
 from ..links.fabric import Fabric
 from ..linux.namespaces import inside

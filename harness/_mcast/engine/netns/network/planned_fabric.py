@@ -10,17 +10,17 @@ import socket
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.neighbours import has_plain_hosts
-from multicast_harness._internal.plan.resolve.addresses6 import link_local
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
-from multicast_harness._internal.plan.topology.next_hops import Routes
-from multicast_harness._internal.plan.topology.static_routes import StaticRoutes, configured_prefix_length
-from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.errors import HostError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.plan.neighbours import has_plain_hosts
+from _mcast.plan.resolve.addresses6 import link_local
+from _mcast.plan.resolve.device_names import is_cable
+from _mcast.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
+from _mcast.plan.topology.next_hops import Routes
+from _mcast.plan.topology.static_routes import StaticRoutes, configured_prefix_length
+from _mcast.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
+from _mcast.plan.workloads.real_programs import installed_clusters
+from _mcast.scenario.profiles import DataPlane
 from ..links.fabric import Fabric
 from ..links.live_fabric import LiveFabric
 from ..links.vlan_fabric import VlanFabric

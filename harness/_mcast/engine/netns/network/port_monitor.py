@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from multicast_harness._internal.analysis.observations.model import PortState
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.types.live_ports import LivePort, PortStatus
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.model import PortState
+from _mcast.engine.common.base import Emit
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.types.live_ports import LivePort, PortStatus
+from _mcast.plan.types.model import Plan
 from ..links.live_fabric import LiveFabric
 from ..links.wiring import End
 from ..recording.clock import Clock

@@ -10,14 +10,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.types.bonds import BondOptions, PlanBond
-from multicast_harness._internal.plan.types.devices import End as PlanEnd
-from multicast_harness._internal.plan.types.live_ports import by_interface
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch, Port
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.name_matching import format_names
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.plan.types.bonds import BondOptions, PlanBond
+from _mcast.plan.types.devices import End as PlanEnd
+from _mcast.plan.types.live_ports import by_interface
+from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch, Port
+from _mcast.scenario.profiles import DataPlane
 from ..links.vlan_fabric import Lane, VlanBridge, VlanPort
 from ..links.wiring import BundleSpec, End
 from ..linux import layers

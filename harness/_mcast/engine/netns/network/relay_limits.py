@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.engine.common.base import UnsupportedSetting
-from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from _mcast.engine.common.base import UnsupportedSetting
+from _mcast.plan.types.model import Cast, End, Plan, PlanStream
+from _mcast.scenario.source.duration import text as seconds
 
 DELAY_FLOOR_S = 0.005
 """The shortest link delay, in real seconds, that the relay supports.

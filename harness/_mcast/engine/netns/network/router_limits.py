@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.plan.types.routing import stays_on_link
+from _mcast.plan.types.model import Cast, Plan
+from _mcast.plan.types.routing import stays_on_link
 
 MAX_DATAGRAMS_PER_SECOND = 10_000
 

@@ -14,14 +14,14 @@ from contextlib import suppress
 from dataclasses import dataclass
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.errors import HostRefusedError, LoopError
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.site.ovs_commands import VSCTL
+from _mcast.analysis.observations.model import Remark
+from _mcast.config.ovs_commands import VSCTL
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.guest import is_guest_kernel
+from _mcast.errors import HostRefusedError, LoopError
+from _mcast.name_matching import format_names
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.plan.types.model import Cast, Plan
 from ..links.fabric import Fabric
 from ..linux import matches, nft
 from ..linux.namespaces import inside

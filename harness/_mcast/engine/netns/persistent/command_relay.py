@@ -14,13 +14,13 @@ from contextlib import suppress
 from functools import partial
 from typing import NoReturn
 
-from multicast_harness._internal.engine.child_process import close_all_but
-from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.engine.control.multiplexer import Multiplexer
-from multicast_harness._internal.engine.control.sessions import fork_session
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.system_calls import set_parent_death_signal
+from _mcast.engine.child_process import close_all_but
+from _mcast.engine.common.guest import is_guest_kernel
+from _mcast.engine.control.multiplexer import Multiplexer
+from _mcast.engine.control.sessions import fork_session
+from _mcast.errors import LabError
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.system_calls import set_parent_death_signal
 
 _READ_SIZE = 1 << 20
 _MIN_STEP_S = 0.001

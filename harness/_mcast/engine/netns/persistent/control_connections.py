@@ -12,10 +12,10 @@ import traceback
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
-from multicast_harness._internal.engine.control import addresses, messages
-from multicast_harness._internal.engine.control.messages import Message
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.engine.control import addresses, messages
+from _mcast.engine.control.messages import Message
+from _mcast.errors import ExitCode, HarnessError
+from _mcast.net.sockets.loop import Loop
 from ..linux.error_hints import refused
 
 _BACKLOG = 16

@@ -15,15 +15,15 @@ from contextlib import suppress
 from dataclasses import asdict, replace
 from functools import partial
 
-from multicast_harness._internal.engine.common.base import Emit, PersistentLabSettings
-from multicast_harness._internal.engine.common.timeline import Timeline
-from multicast_harness._internal.engine.control import addresses
-from multicast_harness._internal.engine.control.image_process import ImageProcess
-from multicast_harness._internal.engine.control.messages import Message
-from multicast_harness._internal.name_matching import format_names, resolve_name
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from _mcast.engine.common.base import Emit, PersistentLabSettings
+from _mcast.engine.common.timeline import Timeline
+from _mcast.engine.control import addresses
+from _mcast.engine.control.image_process import ImageProcess
+from _mcast.engine.control.messages import Message
+from _mcast.name_matching import format_names, resolve_name
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.live_steps import StepError
+from _mcast.plan.types.model import Action, ActionKind, Plan
 from ..linux.namespaces import inside
 from ..network.address_moves import move_address
 from ..network.devices import Devices

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.plan.types.actions import COROSYNC_ACTIONS
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.plan.live_steps import StepError
+from _mcast.plan.types.actions import COROSYNC_ACTIONS
+from _mcast.plan.types.model import Plan
 from ..network.limits import refusals
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import Action, Plan
+from _mcast.errors import HarnessError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import Action, Plan
 from ..recording.clock import Clock
 
 MakeExecutor = Callable[[Plan], Callable[[Action], None]]

@@ -11,12 +11,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.model import Arrived, Record, Sent
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from _mcast.analysis.observations.model import Arrived, Record, Sent
+from _mcast.analysis.observations.schedule import first_due
+from _mcast.engine.common.base import Emit
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Cast, Plan, PlanStream
 from ..recording.clock import Clock
 from ..workloads.traffic import TrafficSockets
 

@@ -6,9 +6,9 @@ import re
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, assert_never
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramOutput
-from multicast_harness._internal.engine.common.programs import (
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput
+from _mcast.engine.common.programs import (
     AcceptCommands,
     Advance,
     Call,
@@ -26,9 +26,9 @@ from multicast_harness._internal.engine.common.programs import (
     StartProgram,
     SwitchStreams,
 )
-from multicast_harness._internal.errors import HarnessError, RuleRejectedError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import Action, Plan
+from _mcast.errors import HarnessError, RuleRejectedError
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import Action, Plan
 from ..linux.namespaces import inside
 from ..recording.clock import Clock
 from ..sandbox.node_power import NodePower

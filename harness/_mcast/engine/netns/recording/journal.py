@@ -6,10 +6,10 @@ kernel or a daemon. Timestamps are taken from the event loop's clock.
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.protocol_records import Journal
-from multicast_harness._internal.net.sockets.packet import Tap
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.protocol_records import Journal
+from _mcast.net.sockets.packet import Tap
 from .clock import Clock
 
 

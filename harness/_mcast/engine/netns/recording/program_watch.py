@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
-from multicast_harness._internal.engine.common.process_status import read_status, read_times
+from _mcast.engine.common.process_status import read_status, read_times
 
 _MIN_STALL_S = 0.1
 _SEARCH_PERIOD_S = 0.25

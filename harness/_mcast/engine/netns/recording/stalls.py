@@ -9,18 +9,13 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Container, Mapping
 
-from multicast_harness._internal.analysis.observations.model import (
-    LOGGED_PAUSE,
-    STALL,
-    HostDisturbance,
-    Record,
-)
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.processor_watch import StallLog
-from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import Action, ActionKind
-from multicast_harness._internal.scenario.source.duration import format_elapsed
+from _mcast.analysis.observations.model import LOGGED_PAUSE, STALL, HostDisturbance, Record
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.processor_watch import StallLog
+from _mcast.engine.node_programs.isolation import is_virtual_time
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import Action, ActionKind
+from _mcast.scenario.source.duration import format_elapsed
 from .clock import Clock
 from .program_watch import ProgramWatch
 

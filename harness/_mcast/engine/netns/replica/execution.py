@@ -11,9 +11,9 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand, command
+from _mcast.config.linux_commands import HANDLE, LinuxCommand, command
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
 from ..hosts.commands import run_commands
 from ..linux.interfaces import find_address
 from ..linux.namespaces import inside

@@ -11,9 +11,9 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets import system_calls as kernel
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.errors import LabError
+from _mcast.net.sockets import system_calls as kernel
+from _mcast.net.sockets.loop import Loop
 from ..linux.namespaces import setns
 from ..linux.tools import PATH
 from ..sandbox.mounts import OWN_FILES, PrivateMounts

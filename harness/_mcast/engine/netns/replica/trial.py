@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.site.linux_commands import LinuxCommand
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
 from ..workloads.paths import Path
 from .vrrp_states import DaemonState, KeepalivedCheck
 

@@ -13,7 +13,7 @@ from contextlib import suppress
 from itertools import product
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.net.sockets import system_calls as kernel
 
 _PREFIX = "mcast-lab-"
 _LAB_FOLDER = re.compile(rf"{_PREFIX}[0-9a-f]{{16}}")

@@ -13,7 +13,7 @@ import socket
 from collections.abc import Sequence
 from typing import Any
 
-from multicast_harness._internal.net.sockets.system_calls import memfd_create
+from _mcast.net.sockets.system_calls import memfd_create
 
 _MAX_DESCRIPTORS = 8
 _MAX_RESULT_BYTES = 4096

@@ -19,11 +19,11 @@ from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.engine.child_process import close_all_but
-from multicast_harness._internal.engine.control import host_protection
-from multicast_harness._internal.engine.control.image_process import ImageProcess
-from multicast_harness._internal.engine.control.local_exec import CGROUP_MEMBERS, join_namespaces
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.engine.child_process import close_all_but
+from _mcast.engine.control import host_protection
+from _mcast.engine.control.image_process import ImageProcess
+from _mcast.engine.control.local_exec import CGROUP_MEMBERS, join_namespaces
+from _mcast.net.sockets import system_calls as kernel
 from . import channel, kernel_folders, spawning
 from .process_table import create_label, is_exiting, status_field
 

@@ -6,11 +6,11 @@ import os
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.engine.child_process import call_in_child
-from multicast_harness._internal.engine.control.host_protection import protect_host
-from multicast_harness._internal.engine.node_programs.isolation import TOOL_PATH
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.engine.child_process import call_in_child
+from _mcast.engine.control.host_protection import protect_host
+from _mcast.engine.node_programs.isolation import TOOL_PATH
+from _mcast.errors import HostError
+from _mcast.net.sockets import system_calls as kernel
 from ..linux.userns import isolate
 from ..workloads.installed_programs import output_of
 from .image_root import enter_image

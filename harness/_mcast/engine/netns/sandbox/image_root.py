@@ -13,7 +13,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.net.sockets import system_calls as kernel
 from . import kernel_folders
 
 _KERNEL_FOLDERS = (Path("/proc"), Path("/sys"))

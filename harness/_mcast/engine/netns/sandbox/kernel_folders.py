@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.control import host_protection
-from multicast_harness._internal.engine.node_programs.isolation import WATCHDOG, is_virtual_time
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.engine.control import host_protection
+from _mcast.engine.node_programs.isolation import WATCHDOG, is_virtual_time
+from _mcast.net.sockets import system_calls as kernel
 
 DEV = Path("/dev")
 _DEVICES = ("null", "zero", "full", "random", "urandom", "tty", "net/tun")

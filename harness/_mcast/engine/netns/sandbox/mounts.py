@@ -13,8 +13,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.package_folders import PackageFolder
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.engine.common.package_folders import PackageFolder
+from _mcast.net.sockets import system_calls as kernel
 from . import image_root
 
 OWN_FILES = Path("/run/mcast")

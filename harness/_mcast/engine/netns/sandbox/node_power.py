@@ -6,9 +6,9 @@ import signal
 from collections.abc import Callable
 from functools import partial
 
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S
-from multicast_harness._internal.plan.types.model import Action, ActionKind
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.booting import BOOT_LIMIT_S
+from _mcast.plan.types.model import Action, ActionKind
 from .sandboxes import Sandboxes
 
 _SHUTDOWN_S = 1.5

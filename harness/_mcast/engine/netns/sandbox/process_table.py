@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Container, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.net.sockets import system_calls as kernel
 
 _SIGNALS_FOR_DESCENDANTS = frozenset({signal.SIGKILL, signal.SIGSTOP, signal.SIGCONT})
 _PARENT_FIELD, _GROUP_FIELD, _FLAGS_FIELD = 4, 5, 9

@@ -18,19 +18,15 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal.engine.child_process import close_all_but
-from multicast_harness._internal.engine.common.package_folders import PackageFolder
-from multicast_harness._internal.engine.common.priority import raise_own_priority
-from multicast_harness._internal.engine.common.programs import ProgramSettings, StartProgram
-from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
-from multicast_harness._internal.engine.control.image_process import ImageProcess
-from multicast_harness._internal.engine.control.local_exec import (
-    CGROUP_MEMBERS,
-    NAMESPACE_KINDS,
-    PAUSE_MARKER,
-)
-from multicast_harness._internal.engine.node_programs import isolation
-from multicast_harness._internal.net.sockets import system_calls as kernel
+from _mcast.engine.child_process import close_all_but
+from _mcast.engine.common.package_folders import PackageFolder
+from _mcast.engine.common.priority import raise_own_priority
+from _mcast.engine.common.programs import ProgramSettings, StartProgram
+from _mcast.engine.control.host_protection import keeping_files_hidden
+from _mcast.engine.control.image_process import ImageProcess
+from _mcast.engine.control.local_exec import CGROUP_MEMBERS, NAMESPACE_KINDS, PAUSE_MARKER
+from _mcast.engine.node_programs import isolation
+from _mcast.net.sockets import system_calls as kernel
 from ..linux.interfaces import bring_up_loopback
 from . import cgroups, channel, image_root, kernel_folders, process_table
 from .container import Container

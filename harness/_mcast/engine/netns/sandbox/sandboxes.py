@@ -21,20 +21,16 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.package_folders import find_boot_folders
-from multicast_harness._internal.engine.common.programs import (
-    ProgramSettings,
-    ProgramStartError,
-    StartProgram,
-)
-from multicast_harness._internal.engine.control.image_process import ImageProcess
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.net.sockets import system_calls as kernel
-from multicast_harness._internal.plan.types.devices import HostFiles
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
+from _mcast.engine.common.package_folders import find_boot_folders
+from _mcast.engine.common.programs import ProgramSettings, ProgramStartError, StartProgram
+from _mcast.engine.control.image_process import ImageProcess
+from _mcast.engine.images.prepared import PreparedImage
+from _mcast.errors import HostError, LabError
+from _mcast.net.sockets import system_calls as kernel
+from _mcast.plan.types.devices import HostFiles
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
+from _mcast.plan.workloads.real_programs import installed_clusters
 from . import cgroups, channel
 from . import sandbox_init as init
 from .image_root import BootedSystem, NodeFile

@@ -7,18 +7,14 @@ import stat
 from collections.abc import Mapping
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import Record, Remark
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramStarted
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.programs import (
-    ProgramSettings,
-    ProgramStartError,
-    StartProgram,
-)
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
-from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramOperation
+from _mcast.analysis.observations.model import Record, Remark
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramStarted
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.programs import ProgramSettings, ProgramStartError, StartProgram
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.programs import PlanProgram, ProgramOperation
 from ..recording.clock import Clock
 from .node_power import NodePower
 from .supervisor import Supervisor

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.program_records import (
+from _mcast.analysis.observations.program_records import (
     KILLED_BY_RESET,
     KILLED_WITH_PROCESS_1,
     OUTPUT_LIMIT_EXCEEDED,
@@ -19,18 +19,13 @@ from multicast_harness._internal.analysis.observations.program_records import (
     ProgramStarted,
     SignalIncomplete,
 )
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.programs import (
-    PROGRAM_VARIABLE,
-    ProgramSettings,
-    ProgramStartError,
-    StartProgram,
-)
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.plan.types.model import Action, ActionKind
-from multicast_harness._internal.secrets import redact_command
-from multicast_harness._internal.terminal import strip_controls
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.programs import PROGRAM_VARIABLE, ProgramSettings, ProgramStartError, StartProgram
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.system_calls import memfd_create
+from _mcast.plan.types.model import Action, ActionKind
+from _mcast.secrets import redact_command
+from _mcast.terminal import strip_controls
 from ..recording.clock import Clock
 from .node_power import NodePower
 from .output import MAX_LINE_LENGTH, LineSplitter

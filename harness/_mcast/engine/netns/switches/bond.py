@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.plan.types.model import PlanSwitch
 from ..links.fabric import Fabric
 from ..links.relay_bypass import connect_interfaces
 from ..linux import error_hints

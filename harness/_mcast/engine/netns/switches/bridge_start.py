@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.net.sockets.loop import Loop
 from .kernel_bridge import KernelBridge
 
 _CLOCK_MONOTONIC_COARSE = 6

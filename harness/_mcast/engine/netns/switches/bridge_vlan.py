@@ -9,13 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.dialect import Dialect, read
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import Frame
-from multicast_harness._internal.net.wire.membership import Address, Query
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.dialect import Dialect, read
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import Frame
+from _mcast.net.wire.membership import Address, Query
+from _mcast.plan.types.model import PlanSwitch
 from ..links.fabric import Fabric
 from ..links.wiring import BRIDGE
 from ..linux import layers

@@ -14,14 +14,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter, Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
-    PLAIN_FORWARDING,
-    ForwardingSettings,
-    Lookup,
-)
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import FilterMode, SourceFilter, Unregistered
+from _mcast.net.protocols.snooping_config import PLAIN_FORWARDING, ForwardingSettings, Lookup
+from _mcast.net.protocols.storm_control import PortLimit
 from ..linux import error_hints
 from ..linux.messages import name_field
 from ..linux.namespaces import inside

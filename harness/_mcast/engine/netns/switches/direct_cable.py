@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import PlanSwitch
 from ..links.relay_bypass import Bypass
 from .passthrough import PassthroughSwitch
 

@@ -12,15 +12,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.snooping_driver import SnoopingDriver
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_report_or_leave
-from multicast_harness._internal.net.protocols.effects import Send, SourceFilter, TableChange
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.snooping_driver import SnoopingDriver
+from _mcast.net.protocols.dialect import Dialect, is_report_or_leave
+from _mcast.net.protocols.effects import Send, SourceFilter, TableChange
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.plan.types.model import PlanSwitch
 from ..linux.namespaces import inside
 from ..recording.clock import Clock
 from ..recording.journal import LabJournal

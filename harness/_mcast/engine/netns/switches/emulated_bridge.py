@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.engine.common.base import Emit
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.model import PlanSwitch
 from ..recording.clock import Clock
 from .emulated import EmulatedSwitch
 

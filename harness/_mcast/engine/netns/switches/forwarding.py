@@ -12,16 +12,12 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter, Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
-    PLAIN_FORWARDING,
-    ForwardingSettings,
-    Lookup,
-)
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.wire.ethernet import MAC_LENGTH, multicast_mac
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import FilterMode, SourceFilter, Unregistered
+from _mcast.net.protocols.snooping_config import PLAIN_FORWARDING, ForwardingSettings, Lookup
+from _mcast.net.protocols.storm_control import PortLimit
+from _mcast.net.wire.ethernet import MAC_LENGTH, multicast_mac
+from _mcast.net.wire.membership import Address
 from ..linux import matches
 from ..linux.messages import name_field
 from ..linux.nft import (

@@ -19,7 +19,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.errors import LabError
+from _mcast.errors import LabError
 
 _RECEIVE = 1 << 16
 _POLL_S = 0.002

@@ -12,25 +12,19 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address, ip_address
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.dialect import Dialect, never_pruned, read
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    ForwardingMode,
-    SnoopingTable,
-    SourceFilter,
-    TableChange,
-)
-from multicast_harness._internal.net.protocols.intents import Intent, intents, received_entry
-from multicast_harness._internal.net.protocols.port_groups import StaticGroup
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import Frame, Tap
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PeerKind, PlanSwitch
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.dialect import Dialect, never_pruned, read
+from _mcast.net.protocols.effects import ANY_SOURCE, ForwardingMode, SnoopingTable, SourceFilter, TableChange
+from _mcast.net.protocols.intents import Intent, intents, received_entry
+from _mcast.net.protocols.port_groups import StaticGroup
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import Frame, Tap
+from _mcast.net.wire import membership
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PeerKind, PlanSwitch
 from ..links.fabric import Fabric
 from ..links.wiring import BRIDGE
 from ..linux.mdb import (

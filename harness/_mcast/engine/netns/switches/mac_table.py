@@ -6,8 +6,8 @@ import socket
 import struct
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
-from multicast_harness._internal.plan.types.devices import PeerKind, Port
+from _mcast.net.sockets.rtnetlink import dump, parse_attributes
+from _mcast.plan.types.devices import PeerKind, Port
 from ..linux.namespaces import inside
 from ..linux.netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
 

@@ -13,27 +13,21 @@ import re
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.errors import HostRefusedError
-from multicast_harness._internal.net.protocols.causes import CauseKind, TableChangeCause
-from multicast_harness._internal.net.protocols.dialect import Dialect, never_pruned, read
-from multicast_harness._internal.net.protocols.effects import (
-    Effect,
-    ForwardingMode,
-    SnoopingTable,
-    TableChange,
-    Unregistered,
-)
-from multicast_harness._internal.net.protocols.election import Election
-from multicast_harness._internal.net.protocols.intents import received_entry
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo, SnoopingConfig, TopologyChange
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanSwitch
-from multicast_harness._internal.plan.types.native_tree import NativeTree
+from _mcast.engine.common.base import Emit
+from _mcast.errors import HostRefusedError
+from _mcast.net.protocols.causes import CauseKind, TableChangeCause
+from _mcast.net.protocols.dialect import Dialect, never_pruned, read
+from _mcast.net.protocols.effects import Effect, ForwardingMode, SnoopingTable, TableChange, Unregistered
+from _mcast.net.protocols.election import Election
+from _mcast.net.protocols.intents import received_entry
+from _mcast.net.protocols.snooping_config import RelayTo, SnoopingConfig, TopologyChange
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire import membership
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import PlanSwitch
+from _mcast.plan.types.native_tree import NativeTree
 from ..links.wiring import BRIDGE
 from ..linux.namespaces import inside
 from ..linux.sockets import frames_received

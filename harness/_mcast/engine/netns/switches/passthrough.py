@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.snooping_config import SnoopingConfig
+from _mcast.net.wire.membership import Address
 from ..linux.netlink import NetlinkSocket
 
 

@@ -9,11 +9,11 @@ from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import PACKET_VNET_HDR, SOL_PACKET, VNET_HEADER, Tap
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from _mcast.analysis.observations.model import HostDisturbance
+from _mcast.engine.common.base import Emit
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import PACKET_VNET_HDR, SOL_PACKET, VNET_HEADER, Tap
+from _mcast.plan.types.model import PlanSwitch
 from ..external.ports import ExternalPort
 from ..linux.namespaces import inside
 from ..recording.clock import Clock

@@ -24,10 +24,10 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.errors import HostError, HostRefusedError, LabError
-from multicast_harness._internal.net.sockets.system_calls import anonymous_tmpfs, memfd_create
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
+from _mcast.errors import HostError, HostRefusedError, LabError
+from _mcast.net.sockets.system_calls import anonymous_tmpfs, memfd_create
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.profiles import DataPlane
 from ..links.wiring import BRIDGE
 from ..linux.namespaces import inside
 from ..linux.tools import PATH

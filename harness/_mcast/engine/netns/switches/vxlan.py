@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
+from _mcast.plan.types.model import PlanSwitch, PlanVxlan
 from ..linux import messages
 from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket

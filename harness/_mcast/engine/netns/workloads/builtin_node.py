@@ -6,12 +6,12 @@ and exec/totemudpu.c. Kronosnet always starts, because its sockets are optional.
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.phrases import describe_address_problem
-from multicast_harness._internal.engine.common.corosync_log import StartFailed
-from multicast_harness._internal.engine.common.host_programs import KILLED
-from multicast_harness._internal.net.protocols.probes.program import ProbeExited
-from multicast_harness._internal.net.protocols.totem.node import State
-from multicast_harness._internal.net.protocols.totem.program import DOWNCHECK_S, FATAL_ERROR, ClusterProgram
+from _mcast.analysis.observations.phrases import describe_address_problem
+from _mcast.engine.common.corosync_log import StartFailed
+from _mcast.engine.common.host_programs import KILLED
+from _mcast.net.protocols.probes.program import ProbeExited
+from _mcast.net.protocols.totem.node import State
+from _mcast.net.protocols.totem.program import DOWNCHECK_S, FATAL_ERROR, ClusterProgram
 from .builtin_probe import BuiltinProbe
 from .cluster_addresses import AddressWatch
 

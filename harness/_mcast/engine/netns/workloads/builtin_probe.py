@@ -6,15 +6,15 @@ tool. This is recorded as a result and is not a lab failure.
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.common.host_programs import KILLED, ScheduledProgram
-from multicast_harness._internal.engine.common.paused_program import with_pauses
-from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
-from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProbeExited
-from multicast_harness._internal.net.sockets.driver import Driver
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import grow_buffer
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.engine.common.host_programs import KILLED, ScheduledProgram
+from _mcast.engine.common.paused_program import with_pauses
+from _mcast.engine.common.probe_records import HostToolRecorder
+from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
+from _mcast.net.sockets.driver import Driver
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import grow_buffer
+from _mcast.net.wire.membership import Address
 from ..linux.interfaces import bring_up_loopback
 from ..linux.sockets import overflows
 from ..network.devices import Devices

@@ -11,13 +11,13 @@ import struct
 from contextlib import suppress
 from random import Random
 
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.rate_queue import BulkFrames
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.bulk import FRAME_BITS, PACKET_BYTES, PlanBulk
-from multicast_harness._internal.plan.types.impairment import format_bandwidth
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from _mcast.analysis.observations.model import Remark
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.rate_queue import BulkFrames
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.bulk import FRAME_BITS, PACKET_BYTES, PlanBulk
+from _mcast.plan.types.impairment import format_bandwidth
+from _mcast.plan.types.model import Action, ActionKind, Plan
 from ..links.relay import Relay
 from ..recording.clock import Clock
 from .traffic import Enter

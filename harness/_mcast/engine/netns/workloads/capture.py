@@ -5,10 +5,10 @@ from __future__ import annotations
 import time
 from pathlib import Path
 
-from multicast_harness._internal.errors import write_error
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire.pcap import PcapWriter
+from _mcast.errors import write_error
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire.pcap import PcapWriter
 
 
 class Capture:

@@ -7,17 +7,17 @@ import socket
 from collections.abc import Iterator
 from ipaddress import ip_network
 
-from multicast_harness._internal.analysis.observations.model import ClusterAddress
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.host_programs import address_of
-from multicast_harness._internal.net.protocols.totem.program import DOWNCHECK_S
-from multicast_harness._internal.net.sockets.groups import sockaddr
-from multicast_harness._internal.net.sockets.interfaces import interfaces
-from multicast_harness._internal.net.sockets.local_addresses import own_addresses
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.analysis.observations.model import ClusterAddress
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.host_programs import address_of
+from _mcast.net.protocols.totem.program import DOWNCHECK_S
+from _mcast.net.sockets.groups import sockaddr
+from _mcast.net.sockets.interfaces import interfaces
+from _mcast.net.sockets.local_addresses import own_addresses
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..network.devices import Devices
 from ..recording.clock import Clock
 

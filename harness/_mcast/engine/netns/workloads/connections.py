@@ -7,12 +7,12 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.analysis.observations.connection_log import connections_record
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.firewall.packet import VRRP
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.model import ExpectConnections, Plan
+from _mcast.analysis.observations.connection_log import connections_record
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.firewall.packet import VRRP
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.types.connections import PlanConnections
+from _mcast.plan.types.model import ExpectConnections, Plan
 from ..recording.clock import Clock
 from .neighbour_faults import find_neighbour_faults
 from .path_probes import Probes

@@ -16,11 +16,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import cached_property
 
-from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.plan.settings.hosts import (
+from _mcast.analysis.observations.model import Remark
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.sockets.loop import Loop
+from _mcast.plan.settings.hosts import (
     LearningCertainty,
     count_initial_groups,
     learning_certainty,
@@ -29,22 +29,10 @@ from multicast_harness._internal.plan.settings.hosts import (
     queriers_at_start,
     refuses_group,
 )
-from multicast_harness._internal.plan.types.live_ports import by_interface
-from multicast_harness._internal.plan.types.model import (
-    Cast,
-    PeerKind,
-    Plan,
-    PlanHost,
-    PlanStream,
-    PlanSwitch,
-    Port,
-)
-from multicast_harness._internal.plan.types.multicast_paths import find_domains
-from multicast_harness._internal.plan.types.routing import (
-    following_interfaces,
-    proxy_upstreams,
-    stays_on_link,
-)
+from _mcast.plan.types.live_ports import by_interface
+from _mcast.plan.types.model import Cast, PeerKind, Plan, PlanHost, PlanStream, PlanSwitch, Port
+from _mcast.plan.types.multicast_paths import find_domains
+from _mcast.plan.types.routing import following_interfaces, proxy_upstreams, stays_on_link
 from ..network.devices import Devices
 from ..recording.clock import Clock
 from ..switches.kernel_bridge import KernelBridge

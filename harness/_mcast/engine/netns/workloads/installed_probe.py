@@ -13,16 +13,16 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import Remark, ToolCrashed
-from multicast_harness._internal.analysis.observations.program_log import format_status
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.daemon_messages import DaemonMessages
-from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
-from multicast_harness._internal.engine.common.priority import run_below_lab
-from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
-from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
-from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProbeExited
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.analysis.observations.model import Remark, ToolCrashed
+from _mcast.analysis.observations.program_log import format_status
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.daemon_messages import DaemonMessages
+from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram
+from _mcast.engine.common.priority import run_below_lab
+from _mcast.engine.common.probe_programs import KINDS, installed_program
+from _mcast.engine.common.probe_records import HostToolRecorder
+from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
+from _mcast.net.sockets.loop import Loop
 from ..network.devices import Devices
 from ..recording.clock import Clock
 from .probe_output import ToolOutput

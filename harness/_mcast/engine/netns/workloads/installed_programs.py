@@ -8,14 +8,14 @@ from __future__ import annotations
 import ctypes
 import subprocess
 
-from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
-from multicast_harness._internal.engine.common.installed_corosync import observer_command
-from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram
+from _mcast.engine.common.installed_corosync import observer_command
+from _mcast.engine.common.probe_programs import KINDS, installed_program
+from _mcast.errors import HostError
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import Plan
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.corosync import PlanCorosync
 from ..linux.interfaces import interface_of
 from ..linux.sockets import INTERFACE
 from .probe_process import SETPRIV, find

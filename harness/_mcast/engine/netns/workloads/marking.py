@@ -5,8 +5,8 @@ from __future__ import annotations
 import socket
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.plan.types.model import Cast, Plan
+from _mcast.plan.types.tools import PlanTool
 from ..linux import nft
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from .traffic import Enter

@@ -8,10 +8,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from ipaddress import ip_address
 
-from multicast_harness._internal.analysis.observations.host_checks import NeighbourFault
-from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.observations.host_checks import NeighbourFault
+from _mcast.net.sockets.rtnetlink import dump, parse_attributes
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Plan
 from ..linux.interfaces import all_addresses
 from ..linux.namespaces import inside
 from ..switches.mac_table import learned_ports

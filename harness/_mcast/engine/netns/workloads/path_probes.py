@@ -13,7 +13,7 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from itertools import count, groupby
 from typing import TypeVar
 
-from multicast_harness._internal.net.sockets.loop import Loop
+from _mcast.net.sockets.loop import Loop
 from ..linux.interfaces import find_address
 from ..linux.namespaces import switching_namespaces
 from .paths import Path

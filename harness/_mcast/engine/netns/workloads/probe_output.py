@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 from typing import assert_never
 
-from multicast_harness._internal.engine.common.probe_programs import installed_program
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.output_lines import (
+from _mcast.engine.common.probe_programs import installed_program
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstStatistics,
     NoResponse,
@@ -25,7 +25,7 @@ from multicast_harness._internal.net.protocols.probes.output_lines import (
     ProbeEvent,
     WaitingForPeer,
 )
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Event,
     JoinRequest,
@@ -33,8 +33,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     PeerStatistics,
     RequestSentToAll,
 )
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.tools import PlanTool
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.tools import PlanTool
 
 _PER_MESSAGE = (ParsedReply, RequestSentToAll)
 _NOT_PRINTED = 0

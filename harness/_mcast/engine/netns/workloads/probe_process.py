@@ -17,10 +17,10 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.node_programs import isolation
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.system_calls import pidfd_open, pidfd_send_signal
+from _mcast.engine.node_programs import isolation
+from _mcast.errors import HostError
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.system_calls import pidfd_open, pidfd_send_signal
 from ..hosts.commands import find_tool
 from ..linux.error_hints import SystemCallError
 from ..linux.tools import PATH

@@ -14,26 +14,26 @@ from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import ClusterLost, HostDisturbance, Record
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.corosync_config import node_files
-from multicast_harness._internal.engine.common.corosync_log import reject_request
-from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
-from multicast_harness._internal.engine.common.probe_programs import KINDS, programs_of
-from multicast_harness._internal.engine.common.probe_records import HostToolRecorder, ToolRecords
-from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector, change_membership
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.neighbours import may_change_addresses
-from multicast_harness._internal.plan.types.actions import INTERFACE_ACTIONS
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
-from multicast_harness._internal.plan.types.outages import find_cluster_outages, find_outages, is_running
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import has_quorum_device
+from _mcast.analysis.observations.model import ClusterLost, HostDisturbance, Record
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.corosync_config import node_files
+from _mcast.engine.common.corosync_log import reject_request
+from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
+from _mcast.engine.common.probe_programs import KINDS, programs_of
+from _mcast.engine.common.probe_records import HostToolRecorder, ToolRecords
+from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
+from _mcast.net.sockets.groups import InterfaceSelector, change_membership
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
+from _mcast.plan.neighbours import may_change_addresses
+from _mcast.plan.types.actions import INTERFACE_ACTIONS
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.outages import find_cluster_outages, find_outages, is_running
+from _mcast.plan.types.tools import PlanTool
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
+from _mcast.scenario.cluster_config.corosync_safety import has_quorum_device
 from ..linux.interfaces import interface_of
 from ..linux.sockets import allow_sources, announce
 from ..network.devices import Devices

@@ -10,15 +10,15 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from functools import partial
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.dialect import read
-from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.wire.ethernet import is_addressed_to
-from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.dialect import read
+from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire.ethernet import is_addressed_to
+from _mcast.net.wire.membership import Query
+from _mcast.plan.resolve.addresses import mac_bytes
+from _mcast.plan.types.model import Plan, PlanHost
 from ..linux.interfaces import interface_of
 from ..recording.clock import Clock
 from ..recording.journal import LabJournal

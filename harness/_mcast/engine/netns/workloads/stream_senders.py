@@ -11,11 +11,11 @@ import socket
 from collections.abc import Container
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
-from multicast_harness._internal.net.sockets.groups import Target, sockaddr
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.devices import targets_bond_member
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanStream
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.sockets.groups import Target, sockaddr
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.devices import targets_bond_member
+from _mcast.plan.types.model import Cast, Plan, PlanHost, PlanStream
 from ..linux.sockets import open_portless_sender, open_sender
 
 NO_ADDRESS = errno.errorcode[errno.EADDRNOTAVAIL]

@@ -22,18 +22,18 @@ from functools import cached_property, partial
 from ipaddress import IPv4Address
 from typing import Protocol
 
-from multicast_harness._internal.analysis.observations.membership import INTERFACE_CHANGED
-from multicast_harness._internal.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import newly_dropped
-from multicast_harness._internal.net.wire import probe
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
-from multicast_harness._internal.plan.workloads.send_times import SendTimes
-from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
+from _mcast.analysis.observations.membership import INTERFACE_CHANGED
+from _mcast.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
+from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
+from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import newly_dropped
+from _mcast.net.wire import probe
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
+from _mcast.plan.workloads.send_times import SendTimes
+from _mcast.plan.workloads.shared_sockets import find_socket_sharing_streams
 from ..linux.error_hints import SystemCallError
 from ..linux.interfaces import find_address, interface_of
 from ..linux.sockets import (

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.fix_difference import Difference, deleted_hosts
-from multicast_harness._internal.plan.replaced_values import is_editable
-from multicast_harness._internal.plan.traffic_changes import find_lost_participants, find_reductions
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.fix_difference import Difference, deleted_hosts
+from _mcast.plan.replaced_values import is_editable
+from _mcast.plan.traffic_changes import find_lost_participants, find_reductions
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.loader import LoadedVariant
 
 
 def find_unnamed_removals(fix: str, fault: str, differences: Iterable[Difference]) -> Iterator[Assumption]:

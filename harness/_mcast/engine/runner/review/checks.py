@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.fix_difference import compare_with_fault
-from multicast_harness._internal.plan.types.model import ExpectHeal, Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import VariantRole
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.fix_difference import compare_with_fault
+from _mcast.plan.types.model import ExpectHeal, Plan
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import VariantRole
 from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt
 from . import coverage

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability, clipped, gaps, merged
-from multicast_harness._internal.analysis.verdicts.cluster_periods import periods_of_state
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.plan.symptoms import states_cluster_harm
-from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.availability import Availability, clipped, gaps, merged
+from _mcast.analysis.verdicts.cluster_periods import periods_of_state
+from _mcast.analysis.verdicts.fencing import assess_cluster
+from _mcast.analysis.verdicts.model import FencingState
+from _mcast.plan.symptoms import states_cluster_harm
+from _mcast.plan.types.model import ExpectCluster, Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
 from .clusters import cluster_checks, clusters_of, new_ring_s, reports_loss, states_split
 from .continuation import last_change_s
 from .harms import TOLERANCE_S, Harm, HarmKind, Onset, Outage, Period, find_onset, is_unplugged

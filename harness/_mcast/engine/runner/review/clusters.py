@@ -6,30 +6,25 @@ import math
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost, ToolRecord
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.availability import (
-    SETTLING_S,
-    Availability,
-    Pause,
-    clipped,
-)
-from multicast_harness._internal.analysis.verdicts.cluster_periods import first_difference_s
-from multicast_harness._internal.analysis.verdicts.clusters import expected_cluster
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, describe_pause
-from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
-from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.analysis.verdicts.outages import STALL_S
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.symptoms import has_minimum, requires_disturbance
-from multicast_harness._internal.plan.types.expected import INSTANT_S, Origin
-from multicast_harness._internal.plan.types.model import Action, ExpectCluster, ExpectReport, Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.knet import link_timers
-from multicast_harness._internal.plan.workloads.quorum_rules import device_config
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.expectations import ClusterState
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterFormed, ClusterLost, ToolRecord
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.verdicts.availability import SETTLING_S, Availability, Pause, clipped
+from _mcast.analysis.verdicts.cluster_periods import first_difference_s
+from _mcast.analysis.verdicts.clusters import expected_cluster
+from _mcast.analysis.verdicts.fencing import assess_cluster, describe_pause
+from _mcast.analysis.verdicts.host_load import end_time_s
+from _mcast.analysis.verdicts.model import FencingState
+from _mcast.analysis.verdicts.outages import STALL_S
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.symptoms import has_minimum, requires_disturbance
+from _mcast.plan.types.expected import INSTANT_S, Origin
+from _mcast.plan.types.model import Action, ExpectCluster, ExpectReport, Plan
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.knet import link_timers
+from _mcast.plan.workloads.quorum_rules import device_config
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.sections.expectations import ClusterState
 from .coverage import format_step_time, horizon_s, last_fault
 
 _MISSED_HEARTBEATS = 2

@@ -7,12 +7,12 @@ from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import Problem, ScenarioError, write_error
-from multicast_harness._internal.files import write_atomically
+from _mcast.analysis.verdicts.host_load import end_time_s
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.phrases import listed
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import Problem, ScenarioError, write_error
+from _mcast.files import write_atomically
 from ..outcome import Outcome
 from .model import Control, ControlState, Review
 

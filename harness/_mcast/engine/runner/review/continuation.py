@@ -8,15 +8,15 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import with_duration
-from multicast_harness._internal.plan.snooping_settings import snooping_configurations
-from multicast_harness._internal.plan.types.model import Cast, Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.errors import ScenarioError
+from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.build import build
+from _mcast.plan.controls import with_duration
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.types.model import Cast, Plan
+from _mcast.scenario.loader import LoadedVariant
 from ..predict import predict_or_interrupt
 
 MARGIN_S = 60.0

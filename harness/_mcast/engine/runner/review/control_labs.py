@@ -9,10 +9,10 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.shared_runs import covers
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.verdicts.model import Status
+from _mcast.errors import ScenarioError
+from _mcast.plan.shared_runs import covers
+from _mcast.plan.types.model import Plan
 from ..outcome import Outcome
 from ..pool import Pool
 from ..request import RunRequest

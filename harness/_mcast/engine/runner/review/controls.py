@@ -9,27 +9,27 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.delivery import lost
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.pairs import Violation, select
-from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.controls import InapplicableControlError, plan_control
-from multicast_harness._internal.plan.fix_changes import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.verdicts.delivery import lost
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.pairs import Violation, select
+from _mcast.analysis.verdicts.verification import Verification, verify
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import HarnessError, ScenarioError
+from _mcast.plan.build import build
+from _mcast.plan.controls import InapplicableControlError, plan_control
+from _mcast.plan.fix_changes import (
     Experiment,
     describe_invalid_combination,
     plan_combination,
     plan_experiments,
 )
-from multicast_harness._internal.plan.types.model import Audience, Plan
-from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.verdict.acceptance import unaccepted
+from _mcast.plan.types.model import Audience, Plan
+from _mcast.plan.workloads.real_programs import runs_real_programs
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import VariantRole
+from _mcast.verdict.acceptance import unaccepted
 from ..backends import MODEL
 from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt

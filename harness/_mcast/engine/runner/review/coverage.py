@@ -8,17 +8,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.delivery import describe_duplicates
-from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
-from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts import phrases
+from _mcast.analysis.verdicts.delivery import describe_duplicates
+from _mcast.analysis.verdicts.host_load import end_time_s
+from _mcast.analysis.verdicts.model import FencingState
+from _mcast.analysis.verdicts.pairs import Pair, select
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import Problem
+from _mcast.plan.resolve.names import ErrorCollector
+from _mcast.plan.resolve.times import TimeResolver
+from _mcast.plan.types.model import (
     Action,
     ActionKind,
     Expectation,
@@ -28,10 +28,10 @@ from multicast_harness._internal.plan.types.model import (
     ExpectMatrix,
     Plan,
 )
-from multicast_harness._internal.plan.types.outages import find_outages, is_running
-from multicast_harness._internal.scenario.fields import Moment
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import VariantRole
+from _mcast.plan.types.outages import find_outages, is_running
+from _mcast.scenario.fields import Moment
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import VariantRole
 
 _MIN_COVERAGE = 0.5
 """The share of a time window that a stream must cover. Streams often stop shortly before the end."""
@@ -144,8 +144,8 @@ def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterato
     for cluster in history.plan.tools:
         if getattr(cluster, "fencing", None) is None:
             continue
-        from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, severity  # noqa: PLC0415
-        from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no fencing
+        from _mcast.analysis.verdicts.fencing import assess_cluster, severity  # noqa: PLC0415
+        from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no fencing
 
         assert isinstance(cluster, PlanCorosync)
         expected = _expected_fencing(history.plan, cluster.number)

@@ -9,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, Record, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.switch_log import Tables, protocol_of
-from multicast_harness._internal.analysis.verdicts.judge import judge_expectation
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
-from multicast_harness._internal.plan.snooping_settings import snooping_configurations
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp, Record, TableUpdate
+from _mcast.analysis.observations.phrases import format_time
+from _mcast.analysis.observations.switch_log import Tables, protocol_of
+from _mcast.analysis.verdicts.judge import judge_expectation
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import FloodUntil
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.types.model import (
     UNBOUNDED,
     Cast,
     Expectation,
@@ -31,8 +31,8 @@ from multicast_harness._internal.plan.types.model import (
     ExpectSilence,
     Plan,
 )
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import VariantRole
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import VariantRole
 from .continuation import MARGIN_S, MIN_PERIOD_S, Continuation, snooping_timers_s, timers_end_s
 from .coverage import evaluated_until_s, horizon_s
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.relevance import depends_on_multicast
-from multicast_harness._internal.plan.types.model import Plan
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.relevance import depends_on_multicast
+from _mcast.plan.types.model import Plan
 from ..outcome import Outcome
 from ..predict import predict_or_interrupt
 from ..sensitivity import is_predictable

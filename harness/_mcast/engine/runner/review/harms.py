@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.types.model import ActionKind, End, Plan
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.types.model import ActionKind, End, Plan
 
 Period = tuple[float, float]
 

@@ -14,12 +14,12 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
-from multicast_harness._internal.analysis.verdicts.phrases import format_time, listed
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.traffic_changes import checked_traffic
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.pairs import Pair, select
+from _mcast.analysis.verdicts.phrases import format_time, listed
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.traffic_changes import checked_traffic
+from _mcast.plan.types.model import (
     Audience,
     Cast,
     Expectation,
@@ -31,9 +31,9 @@ from multicast_harness._internal.plan.types.model import (
     PlanStream,
     Subject,
 )
-from multicast_harness._internal.plan.types.outages import find_pauses, is_running
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import VariantRole
+from _mcast.plan.types.outages import find_pauses, is_running
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.model import VariantRole
 from .continuation import Continuation, has_cluster, last_change_s
 from .coverage import horizon_s
 from .harms import TOLERANCE_S, Harm, HarmKind, Onset, Period, find_onset, is_reported, is_unplugged

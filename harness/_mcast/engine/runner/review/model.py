@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import Problem
+from _mcast.assumptions import Assumption
+from _mcast.errors import Problem
 
 
 class ControlState(StrEnum):

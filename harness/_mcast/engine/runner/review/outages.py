@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.phrases import format_time
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.phrases import format_time
 from .continuation import has_cluster
 from .harms import LASTING_S, HarmKind, Outage
 from .lasting_harm import covers, describe_harm, find_gaps, member_pairs

@@ -9,14 +9,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.judge import evaluate_expectation
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.pairs import select
-from multicast_harness._internal.analysis.verdicts.phrases import format_time, listed
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.symptoms import Part, find_symptoms, in_plan, split_by_host
-from multicast_harness._internal.plan.types.model import (
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import evaluate_expectation
+from _mcast.analysis.verdicts.model import Status
+from _mcast.analysis.verdicts.pairs import select
+from _mcast.analysis.verdicts.phrases import format_time, listed
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.plan.symptoms import Part, find_symptoms, in_plan, split_by_host
+from _mcast.plan.types.model import (
     Audience,
     Expectation,
     ExpectCluster,

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
-from multicast_harness._internal.net.wire.datagrams import UDP_HEADER, parse_fragment
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.datagrams import UDP_HEADER, parse_fragment
+from _mcast.net.wire.membership import Address
 from .packet import TCP, UDP, ConntrackState, Packet
 
 EPHEMERAL_PORT = 40000

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.wire.dscp import DSCP_NAMES
+from _mcast.net.wire.dscp import DSCP_NAMES
 from .conditions import Field, RangeCondition
 
 PROTOCOLS = {

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from enum import Enum
 from ipaddress import IPv4Address, IPv4Interface, IPv6Interface
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 
 ICMP, IGMP, TCP, UDP, ICMPV6, VRRP = 1, 2, 6, 17, 58, 112
 """IANA numbers of the protocols that occur in a simulated network."""

@@ -6,8 +6,8 @@ import math
 from dataclasses import dataclass, field
 from enum import Enum
 
-from multicast_harness._internal.net.wire.knet import Crypto
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.knet import Crypto
+from _mcast.net.wire.membership import Address
 
 TICK_S = 0.2
 """The period at which kronosnet examines its timers."""

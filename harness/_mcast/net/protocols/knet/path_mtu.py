@@ -11,7 +11,7 @@ import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire import knet
+from _mcast.net.wire import knet
 from ..probes.program import Effect
 from .config import ROUNDING_S, TICK_S, KnetConfig, first_tick_from, last_tick_until, smallest_data_mtu
 from .events import MtuChanged

@@ -11,9 +11,9 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness._internal.net.wire import knet
-from multicast_harness._internal.net.wire.knet import Data
-from multicast_harness._internal.net.wire.malformed import Malformed
+from _mcast.net.wire import knet
+from _mcast.net.wire.knet import Data
+from _mcast.net.wire.malformed import Malformed
 from ..probes.cast import AnswerCast
 from ..probes.program import Effect, Endpoint, IncomingDatagram, NetworkChanged, SocketSpec, Transmit
 from .config import ROUNDING_S, TICK_S, KnetConfig, LinkPolicy, last_tick_until

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address, Query
+from _mcast.net.wire.membership import Address, Query
 from ..dialect import Dialect
 from .frames import Vlans
 

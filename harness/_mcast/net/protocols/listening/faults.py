@@ -9,15 +9,8 @@ from __future__ import annotations
 
 from typing import assert_never
 
-from multicast_harness._internal.net.wire import ethernet, igmp, mld
-from multicast_harness._internal.net.wire.membership import (
-    Address,
-    ControlFrame,
-    Leave,
-    Query,
-    RecordReport,
-    Report,
-)
+from _mcast.net.wire import ethernet, igmp, mld
+from _mcast.net.wire.membership import Address, ControlFrame, Leave, Query, RecordReport, Report
 from ..dialect import Dialect
 from .frames import ParsedFrame
 

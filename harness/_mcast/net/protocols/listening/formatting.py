@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterator
 from typing import assert_never
 
-from multicast_harness._internal.text import abbreviate, count
+from _mcast.text import abbreviate, count
 from ..dialect import Dialect, is_link_local_group
 from .events import (
     Event,

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, ipv6, mld, pim
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame
+from _mcast.net.wire import ethernet, igmp, ipv4, ipv6, mld, pim
+from _mcast.net.wire.malformed import Malformed, UnknownType
+from _mcast.net.wire.membership import Address, ControlFrame
 from ..dialect import Dialect
 
 Vlans = tuple[int, ...]

@@ -11,8 +11,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Query
-from multicast_harness._internal.net.wire.pim import Hello
+from _mcast.net.wire.membership import Address, ControlFrame, Query
+from _mcast.net.wire.pim import Hello
 from ..deadlines import earliest
 from ..dialect import Dialect, is_link_local_group
 from .events import Event, MalformedReceived, RouterSeen

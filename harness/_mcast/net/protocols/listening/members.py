@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import assert_never
 
-from multicast_harness._internal.net.wire.membership import (
+from _mcast.net.wire.membership import (
     Address,
     ControlFrame,
     GroupRecord,

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Query
+from _mcast.net.wire.membership import Address, ControlFrame, Query
 from ..deadlines import earliest
 from ..dialect import Dialect
 from ..election import Election

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..dialect import is_link_local_group
 from .events import Event, StreamStarted
 from .frames import Datagram, ParsedFrame, Vlans

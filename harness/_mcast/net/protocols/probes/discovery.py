@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.discovery import DiscoveryMessage, pack, parse
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.discovery import DiscoveryMessage, pack, parse
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Address
 from .cast import AnswerCast
 from .program import (
     AnswerReceived,

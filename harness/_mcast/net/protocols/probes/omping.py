@@ -21,9 +21,9 @@ import math
 import random
 from enum import Enum
 
-from multicast_harness._internal.net.wire import omping
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix
+from _mcast.net.wire import omping
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.omping import Message, MessageType, Option, Prefix
 from .cast import AnswerCast
 from .errors import linux_error
 from .omping_config import OmpingConfig, OmpingRole, Peer, TransportMethod

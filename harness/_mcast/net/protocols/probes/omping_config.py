@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from enum import Enum
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 
 DEFAULT_GROUPS: dict[int, Address] = {
     4: IPv4Address("232.43.211.234"),

@@ -11,10 +11,10 @@ from __future__ import annotations
 import math
 import random
 
-from multicast_harness._internal.net.wire import omping
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
+from _mcast.net.wire import omping
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
 from .omping_config import OmpingConfig
 from .omping_remote import Remote
 from .program import Effect, Endpoint, IncomingDatagram, Transmit

@@ -6,7 +6,7 @@ of -2147483648 %, whereas this implementation prints 0 %.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from .cast import AnswerCast
 from .omping_config import TransportMethod
 from .omping_remote import AnswerCounters, Remote

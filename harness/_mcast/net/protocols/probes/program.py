@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Protocol
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from .cast import AnswerCast
 
 

@@ -13,10 +13,10 @@ from __future__ import annotations
 import errno
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.wire import ssmping
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.ssmping import Echo
+from _mcast.net.wire import ssmping
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import Echo
 from .cast import AnswerCast
 from .kernel_errors import socket_error_lines
 from .program import (

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.ssmping import DEFAULT_GROUPS, group_of
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import DEFAULT_GROUPS, group_of
 
 DEFAULT_PORT = 4321
 DEFAULT_PERIOD_S = 1.0

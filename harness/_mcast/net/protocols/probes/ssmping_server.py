@@ -11,9 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.wire import ssmping
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.ssmping import DEFAULT_GROUPS, RequestOptions
+from _mcast.net.wire import ssmping
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import DEFAULT_GROUPS, RequestOptions
 from .kernel_errors import socket_error_lines
 from .program import Effect, Endpoint, IncomingDatagram, OutputLine, ProbeExited, SocketSpec, Transmit
 from .ssmping_config import SsmpingServerConfig

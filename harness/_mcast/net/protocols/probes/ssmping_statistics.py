@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from .cast import AnswerCast
 from .program import PeerStatistics
 

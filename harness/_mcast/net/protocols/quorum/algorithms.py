@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.quorum import NO_RING, DeviceMessage, QuorumMessageType, Ring
+from _mcast.net.wire.quorum import NO_RING, DeviceMessage, QuorumMessageType, Ring
 from ..probes.program import Endpoint
 from .config import DeviceConfig
 from .connection import Connection

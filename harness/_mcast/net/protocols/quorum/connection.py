@@ -4,12 +4,7 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.net.wire.quorum import (
-    DeviceMessage,
-    QuorumMessageType,
-    Segment,
-    pack_segment,
-)
+from _mcast.net.wire.quorum import DeviceMessage, QuorumMessageType, Segment, pack_segment
 
 _RETRANSMIT_S = 0.2
 """Linux's minimum retransmission timeout, which applies on a local network."""

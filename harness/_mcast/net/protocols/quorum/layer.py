@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.quorum import NodeInfo, pack_node_info, parse_node_info
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.quorum import NodeInfo, pack_node_info, parse_node_info
 from ..probes.program import Effect, Endpoint, IncomingDatagram, NetworkChanged, SocketSpec, Transmit
 from .config import QuorumConfig
 from .service import QuorumService

@@ -8,14 +8,8 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.quorum import (
-    NO_RING,
-    DeviceMessage,
-    QuorumMessageType,
-    Ring,
-    parse_segment,
-)
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.quorum import NO_RING, DeviceMessage, QuorumMessageType, Ring, parse_segment
 from .config import DeviceConfig
 from .connection import Connection
 

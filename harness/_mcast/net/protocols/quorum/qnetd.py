@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.quorum import DeviceMessage, QuorumMessageType, parse_segment
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.quorum import DeviceMessage, QuorumMessageType, parse_segment
 from ..probes.program import (
     Effect,
     Endpoint,

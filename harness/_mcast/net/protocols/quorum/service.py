@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.quorum import NO_RING, NodeInfo, Ring
+from _mcast.net.wire.quorum import NO_RING, NodeInfo, Ring
 from ..probes.program import Event
 from .config import QuorumConfig
 from .qdevice import QDevice

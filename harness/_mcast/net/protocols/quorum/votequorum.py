@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.wire.quorum import NO_RING, NodeInfo, Ring
+from _mcast.net.wire.quorum import NO_RING, NodeInfo, Ring
 from .config import QuorumConfig
 
 

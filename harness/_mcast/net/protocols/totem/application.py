@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..probes.cast import AnswerCast
 from ..probes.program import AnswerReceived, Event, PeerStatistics, RequestSentToAll
 from .effects import Delivered

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.net.wire.totem import Message, RingId
+from _mcast.net.wire.totem import Message, RingId
 
 
 class GatherReason(Enum):

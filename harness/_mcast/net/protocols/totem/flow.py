@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.wire.totem import Token
+from _mcast.net.wire.totem import Token
 from .config import TotemConfig
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.net.wire.totem import Join
+from _mcast.net.wire.totem import Join
 
 
 class Gather:

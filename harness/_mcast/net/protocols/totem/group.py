@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 
 PORT = 5405
 """The default UDP port on which corosync receives messages."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.net.wire.totem import Multicast
+from _mcast.net.wire.totem import Multicast
 
 MAX_LOG_LENGTH = 16384
 """The maximum number of messages that a Totem node stores until all nodes have received them.

@@ -19,7 +19,7 @@ from dataclasses import replace
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.net.wire.totem import (
+from _mcast.net.wire.totem import (
     CommitToken,
     HoldCancel,
     Join,

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.net.wire.totem import Token
+from _mcast.net.wire.totem import Token
 from .config import TotemConfig
 
 _BUSY_VISITS = 3

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from itertools import accumulate, pairwise
 
-from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
+from _mcast.net.wire.totem import MULTICAST_HEADER
 
 _HEAD = struct.Struct("<HHBBH")
 """The binary header of a packet that contains packed application messages in Totem.

@@ -12,10 +12,10 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from multicast_harness._internal.net.wire import totem
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.quorum import NODE_INFO_PREFIX
+from _mcast.net.wire import totem
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.membership import Address
+from _mcast.net.wire.quorum import NODE_INFO_PREFIX
 from ..probes.program import (
     Effect,
     Event,

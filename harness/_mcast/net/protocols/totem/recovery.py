@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import replace
 
-from multicast_harness._internal.net.wire import totem
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.totem import CommitToken, Multicast, OldState, RingId, Token
+from _mcast.net.wire import totem
+from _mcast.net.wire.malformed import Malformed
+from _mcast.net.wire.totem import CommitToken, Multicast, OldState, RingId, Token
 from .messages import MessageLog
 
 _INSTALLED, _SETTLED, _ROTATIONS = 2, 3, 2

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import islice
 
-from multicast_harness._internal.net.wire.totem import MAX_RETRANSMITS, NO_NODE, Multicast, Token
+from _mcast.net.wire.totem import MAX_RETRANSMITS, NO_NODE, Multicast, Token
 from .config import TotemConfig
 from .messages import MessageLog
 

@@ -11,7 +11,7 @@ import math
 from dataclasses import replace
 from typing import Protocol
 
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
 from ..probes.cast import AnswerCast
 from ..probes.program import Effect, Endpoint, IncomingDatagram, JoinRequest, SocketSpec, Transmit
 from .group import message_port

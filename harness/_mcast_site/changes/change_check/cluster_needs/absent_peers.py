@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.packets import describe_packet, first_packet
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.node_firewalls.firewall import Decision
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.changes.needs.packets import describe_packet, first_packet
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.node_firewalls.firewall import Decision
 from ..line_diff import EndangeredNeed
 from ..needs_check import NeedsCheck
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.host_settings.defaults import resolve_bond
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import Port
+from _mcast_site.model.host_settings.defaults import resolve_bond
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from ..needs_check import NeedsCheck
 
 

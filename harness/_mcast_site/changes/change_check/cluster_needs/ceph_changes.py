@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files, is_ceph_file
-from multicast_harness._internal.ingest.configs.linux.ceph import network_digest
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.ceph import CephConfig, Network
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files, is_ceph_file
+from _mcast_site.ingest.configs.linux.ceph import network_digest
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.model.ceph import CephConfig, Network
 from ..needs_check import NeedsCheck
 
 

@@ -8,24 +8,24 @@ from functools import cached_property
 from ipaddress import IPv4Address
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
-from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT, Health
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.end_state.results import gateway_need, subnet_need
-from multicast_harness._internal.changes.needs.filters.remote_access import OUTGOING_SERVICES
-from multicast_harness._internal.changes.needs.state import SiteState, parse_address
-from multicast_harness._internal.changes.needs.switching import outer_tag
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import Need, NeedKind
+from _mcast_site.changes.needs.delivery import CLIENT_PORT, Health
+from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
+from _mcast_site.changes.needs.end_state.results import gateway_need, subnet_need
+from _mcast_site.changes.needs.filters.remote_access import OUTGOING_SERVICES
+from _mcast_site.changes.needs.state import SiteState, parse_address
+from _mcast_site.changes.needs.switching import outer_tag
+from _mcast_site.ingest.configs.linux.cluster import clause_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import Port
+from _mcast_site.model.names import match_device_name
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
 from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck

@@ -10,40 +10,34 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.needs.cablings.open_links import End
-from multicast_harness._internal.changes.needs.crossings import (
+from _mcast.assumptions import Assumption
+from _mcast.net.protocols.firewall.outcomes import Extent, FlowContext, exact_verdict
+from _mcast.net.protocols.firewall.packet import IGMP, TCP, ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast_site.changes.needs.cablings.open_links import End
+from _mcast_site.changes.needs.crossings import (
     NewCrossing,
     ProvenPaths,
     RouteSource,
     TrafficAspect,
     traced_routes,
 )
-from multicast_harness._internal.changes.needs.hooks.returning_faults import returning_faults
-from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
-from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLine, IgnoredLines
-from multicast_harness._internal.changes.needs.packets import denies_packet
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
-from multicast_harness._internal.ingest.configs.base.line_rules import TrafficSelector
-from multicast_harness._internal.ingest.edited_archives import rules_lost_in_reload
-from multicast_harness._internal.ingest.live_commands import is_unmodelled
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.outcomes import Extent, FlowContext, exact_verdict
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    IGMP,
-    TCP,
-    ConntrackState,
-    Direction,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.site.devices import vlan_subject
-from multicast_harness._internal.site.port_index import member_vlans
+from _mcast_site.changes.needs.hooks.returning_faults import returning_faults
+from _mcast_site.changes.needs.hops import HostHop, PortHop
+from _mcast_site.changes.needs.ignored_lines import IgnoredLine, IgnoredLines
+from _mcast_site.changes.needs.packets import denies_packet
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.bundles.file_sets import NetworkFiles
+from _mcast_site.ingest.configs.base.line_rules import TrafficSelector
+from _mcast_site.ingest.edited_archives import rules_lost_in_reload
+from _mcast_site.ingest.live_commands import is_unmodelled
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import vlan_subject
+from _mcast_site.model.port_index import member_vlans
 from ..line_diff import Unverified
 
 _Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]

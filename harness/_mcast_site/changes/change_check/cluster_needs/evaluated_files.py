@@ -4,24 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.ingest.address_references import (
-    address_references,
-    changes_unrelated_options,
-)
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.guest_files import guest_id, used_storage
-from multicast_harness._internal.ingest.host_service_files import only_tunes_kernel
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import (
-    changes_only_servers,
-    is_exports_file,
-    storage_names,
-)
-from multicast_harness._internal.site.host_settings.sysctl_files import ASSUMED_TUNING
-from multicast_harness._internal.site.names import match_device_name
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.ingest.address_references import address_references, changes_unrelated_options
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.guest_files import guest_id, used_storage
+from _mcast_site.ingest.host_service_files import only_tunes_kernel
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.storage_files import changes_only_servers, is_exports_file, storage_names
+from _mcast_site.model.host_settings.sysctl_files import ASSUMED_TUNING
+from _mcast_site.model.names import match_device_name
 from ..line_diff import FaultyLine, UnparsedFile, Unverified
 from ..losses import ConnectivityLoss, PossibleLoss
 from ..needs_check import NeedsCheck

@@ -6,19 +6,16 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.end_state.host_behaviour import (
-    reload_assumptions,
-    tolerated_mtu_races,
-)
-from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
-from multicast_harness._internal.changes.needs.end_state.results import gateway_need, subnet_routes
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import cluster_differences
-from multicast_harness._internal.ingest.load import Site
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.end_state.host_behaviour import reload_assumptions, tolerated_mtu_races
+from _mcast_site.changes.needs.end_state.limits import limit_assumptions
+from _mcast_site.changes.needs.end_state.results import gateway_need, subnet_routes
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
+from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
+from _mcast_site.ingest.load import Site
 from ..hosts.alternative_names import alternative_name_assumptions
 from ..line_diff import FaultyLine, SettingChange, ToolDependence, UninstalledFile, Unverified
 from ..losses import ReplacedGateway

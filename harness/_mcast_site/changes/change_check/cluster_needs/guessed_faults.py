@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.cablings.snooping import question_about_snooping
-from multicast_harness._internal.changes.needs.catalogue import QUORUM, SSH
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import AssumptionCode
+from _mcast.text import join_names
+from _mcast_site.changes.needs.assessment import Assessment, NeedResult
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.cablings.snooping import question_about_snooping
+from _mcast_site.changes.needs.catalogue import QUORUM, SSH
+from _mcast_site.changes.needs.delivery import Health
 
 
 class GuessedFaults:

@@ -7,16 +7,16 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import severity
-from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.access_lists import PathFilters, interface_filters
-from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER, client_access
-from multicast_harness._internal.changes.needs.state import SiteState, parse_address
-from multicast_harness._internal.ingest.guest_files import GuestDevice
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.link_rules import Segment
-from multicast_harness._internal.site.port_index import routed_segment
+from _mcast.config.link_rules import Segment
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.assessment import severity
+from _mcast_site.changes.needs.delivery import ConnectionOutcome, Health
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.access_lists import PathFilters, interface_filters
+from _mcast_site.changes.needs.filters.remote_access import REMOTE_SERVER, client_access
+from _mcast_site.changes.needs.state import SiteState, parse_address
+from _mcast_site.ingest.guest_files import GuestDevice
+from _mcast_site.model.port_index import routed_segment
 from ..switches.routes import StaticRoutes
 
 

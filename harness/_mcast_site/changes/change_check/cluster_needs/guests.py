@@ -6,33 +6,28 @@ from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Network
 from pathlib import PurePath
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.link_rules import Segment
+from _mcast.text import abbreviate
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.end_state.guest_vlans import (
     GUEST_VLANS,
     GuestPaths,
     GuestReach,
     has_internal_name,
 )
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.remote_access import web_connection
-from multicast_harness._internal.changes.needs.packets import first_packet
-from multicast_harness._internal.changes.needs.state import SiteState, parse_address
-from multicast_harness._internal.changes.needs.switching import outer_tag
-from multicast_harness._internal.ingest.guest_files import (
-    GuestDevice,
-    guest_id,
-    has_only_bridged_devices,
-    read_guest_devices,
-)
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.link_rules import Segment
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.port_index import carried_vlans
-from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.text import abbreviate
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.remote_access import web_connection
+from _mcast_site.changes.needs.packets import first_packet
+from _mcast_site.changes.needs.state import SiteState, parse_address
+from _mcast_site.changes.needs.switching import outer_tag
+from _mcast_site.ingest.guest_files import GuestDevice, guest_id, has_only_bridged_devices, read_guest_devices
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.names import match_device_name
+from _mcast_site.model.port_index import carried_vlans
+from _mcast_site.model.vlan_ranges import format_vlans
 from ..blame import Culprit
 from ..hosts.proxmox_inputs import proxmox_files
 from ..hosts.proxmox_sdn import vnet_devices

@@ -4,25 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
-from multicast_harness._internal.changes.needs.state import SiteState, parse_address
-from multicast_harness._internal.ingest.address_references import setting_files
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.host_service_files import (
+from _mcast.assumptions import Assumption
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.changes.needs.filters.remote_access import REMOTE_SERVER
+from _mcast_site.changes.needs.state import SiteState, parse_address
+from _mcast_site.ingest.address_references import setting_files
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.host_service_files import (
     DNS_PORT,
     ServerList,
     read_server_list,
     service_port,
     used_servers,
 )
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import read_storage_servers
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.site.names import match_device_name
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.storage_files import read_storage_servers
+from _mcast_site.model.names import match_device_name
 from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .storage_paths import filter_health

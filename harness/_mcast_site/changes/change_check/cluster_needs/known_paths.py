@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.ingest.address_references import address_references, is_service_file
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.link_rules import Segment
+from _mcast.config.link_rules import Segment
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.ingest.address_references import address_references, is_service_file
+from _mcast_site.ingest.load import Site
 from ..inventory import Inventory
 from ..needs_check import NeedsCheck
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import GUEST_VLANS
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import Card
+from _mcast_site.changes.needs.end_state.guest_vlans import GUEST_VLANS
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import Card
 from ..blame import Blame
 from ..needs_check import NeedChange, NeedsCheck, NeedsComparison
 

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.ingest.address_references import new_migration_network
-from multicast_harness._internal.ingest.load import Site
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.flows import parse_named_flow
+from _mcast_site.ingest.address_references import new_migration_network
+from _mcast_site.ingest.load import Site
 from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.address_references import setting_files
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import Export, is_exports_file, read_exports
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.address_references import setting_files
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.storage_files import Export, is_exports_file, read_exports
+from _mcast_site.model.names import match_device_name
 from ..line_diff import Unverified
 from ..losses import ConnectivityLoss, PossibleLoss
 from .stale_references import RemovedAddresses

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.inert_files import is_inert
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.unrelated_files import places_of
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.inert_files import is_inert
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.unrelated_files import places_of
 from ..inputs.unrelated_changes import Entry, all_entries, is_same
 from ..line_diff import Unverified
 from ..needs_check import NeedsCheck

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast_site.ingest.configs.linux.cluster import clause_key
 from ..line_diff import SettingChange
 from ..needs_check import NeedsCheck
 

@@ -6,17 +6,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT, Health
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
-from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet
-from multicast_harness._internal.site.host_settings.defaults import resolve_bond
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.protocols.firewall.packet import TCP, Direction, Packet
+from _mcast_site.changes.needs.delivery import CLIENT_PORT, Health
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.remote_access import REMOTE_SERVER
+from _mcast_site.changes.needs.state import parse_address
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.host_settings.defaults import resolve_bond
+from _mcast_site.model.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
+from _mcast.analysis.verdicts.model import FencingState
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.batch.coordinator import Batch
+from _mcast.scenario.cluster_config.old_versions import OLD_TOKEN_MS
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.load import Site
 from ..comparison import NetworkComparison, compare
 from ..line_diff import Downtime, Unverified
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.corosync_keys import HEADER
-from multicast_harness._internal.site.neighbours import discover_links
+from _mcast.config.corosync_keys import HEADER
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import parse_address
+from _mcast_site.ingest.configs.linux.cluster import clause_key
+from _mcast_site.model.cabling import Cabling
+from _mcast_site.model.neighbours import discover_links
 from ..blame import Culprit
 from ..line_diff import FaultyLine, SettingChange
 from ..losses import LostTolerance

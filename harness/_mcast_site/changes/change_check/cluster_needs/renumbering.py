@@ -7,25 +7,25 @@ from functools import cached_property
 from ipaddress import IPv4Network
 from itertools import product
 
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_hosts
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.address_references import (
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast.config.link_rules import Segment
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
+from _mcast_site.changes.needs.end_state.subnets import configured_hosts
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.address_references import (
     AddressReference,
     address_references,
     is_service_file,
     only_replaces_addresses,
     setting_files,
 )
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
-from multicast_harness._internal.site.link_rules import Segment
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import is_ceph_file
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.guest_files import GuestDevice, read_guest_devices
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
 from ..inventory import has_overlay
 from ..needs_check import NeedsCheck
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.site_network.wiring import Card
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.site_network.wiring import Card
 from .bond_members import can_replace
 
 

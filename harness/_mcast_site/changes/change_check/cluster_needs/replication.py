@@ -7,18 +7,14 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 from itertools import permutations
 
-from multicast_harness._internal.changes.needs.assessment import Assessment, severity
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.address_references import (
-    has_insecure_migration,
-    migration_network,
-    setting_files,
-)
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import read_drbd_endpoints
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.assessment import Assessment, severity
+from _mcast_site.changes.needs.delivery import Connection, ConnectionOutcome, Health
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.state import parse_address
+from _mcast_site.ingest.address_references import has_insecure_migration, migration_network, setting_files
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.storage_files import read_drbd_endpoints
 from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 

@@ -11,13 +11,13 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.state import link_addresses
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import InputFile, digest_of
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.state import link_addresses
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.file_parser import InputFile, digest_of
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
 from ..blame import Blame, Culprit
 from ..check_result import CheckResult
 from ..needs_check import CheckScope, NeedChange, NeedsCheck

@@ -9,21 +9,21 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.ingest.address_references import (
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.ingest.address_references import (
     AddressRange,
     address_ranges,
     lines_matching,
     migration_network,
     setting_files,
 )
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.scripts.startup_lines import is_sysctl_file
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.scripts.startup_lines import is_sysctl_file
 from ..line_diff import EndangeredNeed
 from ..needs_check import NeedsCheck
 from .stale_references import searched_files

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import GUEST_VLANS
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes, is_internal
-from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import read_storage_servers
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.end_state.guest_vlans import GUEST_VLANS
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes, is_internal
+from _mcast_site.changes.needs.state import parse_address
+from _mcast_site.ingest.guest_files import GuestDevice, read_guest_devices
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.storage_files import read_storage_servers
+from _mcast_site.model.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .guest_gateways import node_gateways

@@ -5,31 +5,31 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from ipaddress import IPv4Interface, IPv6Interface
 
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_hosts
-from multicast_harness._internal.changes.needs.evidence import is_same_host
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.address_references import (
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.end_state.subnets import configured_hosts
+from _mcast_site.changes.needs.evidence import is_same_host
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.address_references import (
     AddressReference,
     address_references,
     is_service_file,
     lines_matching,
     name_pattern,
 )
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.catalogue import file_kind
-from multicast_harness._internal.ingest.bundles.etc_files import is_record
-from multicast_harness._internal.ingest.bundles.inert_files import significant_settings
-from multicast_harness._internal.ingest.bundles.service_files import all_files, etc_path
-from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
-from multicast_harness._internal.ingest.guest_files import guest_id
-from multicast_harness._internal.ingest.host_service_files import service_port
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls.selection import RULE_FILE
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.storage_files import is_exports_file, read_drbd_endpoints
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.catalogue import file_kind
+from _mcast_site.ingest.bundles.etc_files import is_record
+from _mcast_site.ingest.bundles.inert_files import significant_settings
+from _mcast_site.ingest.bundles.service_files import all_files, etc_path
+from _mcast_site.ingest.file_parser import FileStatus, InputFile
+from _mcast_site.ingest.guest_files import guest_id
+from _mcast_site.ingest.host_service_files import service_port
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.node_firewalls.selection import RULE_FILE
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.storage_files import is_exports_file, read_drbd_endpoints
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..unevaluated import is_compared_separately

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import GuestPaths
-from multicast_harness._internal.changes.needs.filters.access_lists import filters_by_path, list_denials
-from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
-from multicast_harness._internal.changes.needs.filters.routers import router_drops
-from multicast_harness._internal.changes.needs.packets import first_packet, reply_to
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.site_network.hosts import NextHop
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
+from _mcast_site.changes.needs.end_state.guest_vlans import GuestPaths
+from _mcast_site.changes.needs.filters.access_lists import filters_by_path, list_denials
+from _mcast_site.changes.needs.filters.remote_access import REMOTE_SERVER
+from _mcast_site.changes.needs.filters.routers import router_drops
+from _mcast_site.changes.needs.packets import first_packet, reply_to
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.site_network.hosts import NextHop
 from ..needs_check import NeedsCheck
 
 

@@ -7,24 +7,19 @@ from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.access_lists import list_denials
-from multicast_harness._internal.changes.needs.state import SiteState, parse_address
-from multicast_harness._internal.ingest.address_references import address_references
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import (
-    NFS_PORT,
-    RPCBIND_PORT,
-    StorageServer,
-    read_storage_servers,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.access_lists import list_denials
+from _mcast_site.changes.needs.state import SiteState, parse_address
+from _mcast_site.ingest.address_references import address_references
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.storage_files import NFS_PORT, RPCBIND_PORT, StorageServer, read_storage_servers
+from _mcast_site.model.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .nfs_exports import permits_mount

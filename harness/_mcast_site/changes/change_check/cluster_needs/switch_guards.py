@@ -4,28 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.access_lists import routed_filters
-from multicast_harness._internal.changes.needs.hops import PortHop
-from multicast_harness._internal.changes.needs.packets import denies_packet, describe_packet
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import outer_tag
-from multicast_harness._internal.ingest.configs.base.line_scope import arp_trusted_ports
-from multicast_harness._internal.ingest.configs.switches.sender_checks import (
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.access_lists import routed_filters
+from _mcast_site.changes.needs.hops import PortHop
+from _mcast_site.changes.needs.packets import denies_packet, describe_packet
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import outer_tag
+from _mcast_site.ingest.configs.base.line_scope import arp_trusted_ports
+from _mcast_site.ingest.configs.switches.sender_checks import (
     AddressLimit,
     read_address_limits,
     read_inspected_vlans,
 )
-from multicast_harness._internal.ingest.configs.switches.setting_index import SettingIndex
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site.access_lists import denies
-from multicast_harness._internal.site.devices import VlanFilter
+from _mcast_site.ingest.configs.switches.setting_index import SettingIndex
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.hosts import Exit, Host
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.access_lists import denies
+from _mcast_site.model.devices import VlanFilter
 from ..needs_check import NeedsCheck
 from ..rejections import Rejection
 

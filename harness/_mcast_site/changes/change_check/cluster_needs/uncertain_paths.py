@@ -9,23 +9,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.results import gateway_need
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.access_lists import interface_filters
-from multicast_harness._internal.changes.needs.filters.remote_access import web_connection
-from multicast_harness._internal.changes.needs.filters.routers import drops_from
-from multicast_harness._internal.changes.needs.packets import (
-    denies_packet,
-    describe_packet,
-    first_packet,
-    reply_to,
-)
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.switch_settings.routing import Destination
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.end_state.results import gateway_need
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.access_lists import interface_filters
+from _mcast_site.changes.needs.filters.remote_access import web_connection
+from _mcast_site.changes.needs.filters.routers import drops_from
+from _mcast_site.changes.needs.packets import denies_packet, describe_packet, first_packet, reply_to
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.switch_settings.routing import Destination
 from ..line_diff import EndangeredNeed
 from ..needs_check import NeedsCheck
 from ..switches.routes import StaticRoutes

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.ingest.bundles.service_files import all_files, is_ceph_file
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
+from _mcast_site.ingest.bundles.service_files import all_files, is_ceph_file
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
 from ..line_diff import BootDoubt, Unverified
 from ..needs_check import NeedsCheck
 from ..pairing import DevicePair

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import permutations
 
-from multicast_harness._internal.changes.needs.assessment import Assessment, severity
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from _mcast.net.protocols.firewall.packet import UDP
+from _mcast_site.changes.needs.assessment import Assessment, severity
+from _mcast_site.changes.needs.delivery import Connection, ConnectionOutcome, Health
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.state import parse_address
+from _mcast_site.ingest.load import Site
 from ..hosts.proxmox_sdn import VxlanZone, vxlan_zones
 from ..line_diff import Unverified
 from ..needs_check import NeedsCheck

@@ -8,13 +8,13 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv4Interface, IPv6Interface, ip_interface
 from itertools import zip_longest
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.hosts import HostRoute
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.configs.linux.static_routes import allows_remote_gateway
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.hosts import HostRoute
 from .differences import HostDifference, Severity, Surroundings
 
 _InterfaceAddress = IPv4Interface | IPv6Interface

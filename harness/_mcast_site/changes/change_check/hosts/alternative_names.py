@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import FirewallScope, parse_firewall_file
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.configs.linux.proxmox.files import FirewallScope, parse_firewall_file
 
 _CARD_PREFIXES = ("en", "ib")
 """The prefixes of the names that udev derives for Ethernet and InfiniBand cards."""

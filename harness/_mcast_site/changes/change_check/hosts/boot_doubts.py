@@ -12,23 +12,23 @@ from ipaddress import ip_address
 from stat import S_IXUSR
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.crossings import ProvenPaths
-from multicast_harness._internal.changes.needs.evidence import is_same_host
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.ingest.bundles.etc_files import writes_network_settings
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
-from multicast_harness._internal.ingest.host_service_files import enables_front_end
-from multicast_harness._internal.ingest.host_systems import host_system
-from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls.selection import RULE_FILE
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import TYPOGRAPHY_MARK
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.scripts.boot_files import (
+from _mcast_site.changes.needs.crossings import ProvenPaths
+from _mcast_site.changes.needs.evidence import is_same_host
+from _mcast_site.changes.needs.multicast import MulticastDelivery
+from _mcast_site.ingest.bundles.etc_files import writes_network_settings
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.hooks import hooks_by_line
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.file_parser import FileStatus, InputFile
+from _mcast_site.ingest.host_service_files import enables_front_end
+from _mcast_site.ingest.host_systems import host_system
+from _mcast_site.ingest.included_rules import INCLUDED_FILE
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.node_firewalls.selection import RULE_FILE
+from _mcast_site.ingest.outputs.base.terminal_cleanup import TYPOGRAPHY_MARK
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.model.scripts.boot_files import (
     FRONT_END_FILE,
     SCRIPT_PATH,
     Reach,
@@ -37,12 +37,8 @@ from multicast_harness._internal.site.scripts.boot_files import (
     reach_of,
     reach_of_file,
 )
-from multicast_harness._internal.site.scripts.kernel_commands import Subject, sysctl_assignment
-from multicast_harness._internal.site.scripts.startup_lines import (
-    SYSCTL_CONF,
-    is_sysctl_file,
-    parse_startup_file,
-)
+from _mcast_site.model.scripts.kernel_commands import Subject, sysctl_assignment
+from _mcast_site.model.scripts.startup_lines import SYSCTL_CONF, is_sysctl_file, parse_startup_file
 from ..inputs.pending_interfaces import overwritten_changes
 from ..line_diff import BOOT_REMEDY, BootDoubt, EndangeredNeed, UnparsedFile, Unverified
 from ..needs_check import NeedsCheck

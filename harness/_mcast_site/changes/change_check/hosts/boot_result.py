@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.text import abbreviate
+from _mcast.text import abbreviate
+from _mcast_site.changes.needs.delivery import Health
 from ..needs_check import NeedChange
 
 BOOT_TITLE = "Booted hosts"

@@ -8,31 +8,27 @@ from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 from functools import partial
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.evidence import current_card_names
-from multicast_harness._internal.changes.needs.running_state import recorded_interfaces, unplugged_cards
-from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE, NetworkFiles
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
-from multicast_harness._internal.ingest.configs.base.notes import NoteCode
-from multicast_harness._internal.ingest.configs.linux.links import vlan_list
-from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
-from multicast_harness._internal.ingest.configs.linux.static_routes import sets_only_gateway
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import (
-    ipv4_addresses,
-    possible_host_names,
-    uplink,
-)
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.switchports import switchports
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.evidence import current_card_names
+from _mcast_site.changes.needs.running_state import recorded_interfaces, unplugged_cards
+from _mcast_site.ingest.bundles.file_sets import INCLUDE, NetworkFiles
+from _mcast_site.ingest.configs.base.line_rules import Effect, Impact, Rule
+from _mcast_site.ingest.configs.base.notes import NoteCode
+from _mcast_site.ingest.configs.linux.links import vlan_list
+from _mcast_site.ingest.configs.linux.option_effects import rule_for
+from _mcast_site.ingest.configs.linux.static_routes import sets_only_gateway
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses, possible_host_names, uplink
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.draft.redaction import redacted_lines
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import Device
+from _mcast_site.model.names import match_device_name
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.switchports import switchports
 from ..blame import Blame, Culprit
 from ..cluster_check import ClusterComparison
 from ..host_ports import HostPorts

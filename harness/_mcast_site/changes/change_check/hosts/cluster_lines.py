@@ -8,21 +8,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.scenario.cluster_config.corosync_rejections import start_conditions
-from multicast_harness._internal.scenario.cluster_config.sections import parse
-from multicast_harness._internal.secrets import redact, redact_lines
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
-from multicast_harness._internal.site.corosync_keys import (
-    CMAN_ROOT,
-    HEADER,
-    ChangeEffect,
-    is_default,
-    split_key,
-)
+from _mcast.assumptions import Assumption
+from _mcast.config.cluster import ClusterConfig, Program, Transport
+from _mcast.config.corosync_keys import CMAN_ROOT, HEADER, ChangeEffect, is_default, split_key
+from _mcast.scenario.cluster_config.corosync_rejections import start_conditions
+from _mcast.scenario.cluster_config.sections import parse
+from _mcast.secrets import redact, redact_lines
+from _mcast_site.ingest.configs.linux.cluster import clause_key
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.progress import quote
 from ..cluster_check import ClusterComparison, change_effect
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
 

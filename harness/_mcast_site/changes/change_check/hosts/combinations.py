@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.linux.bonds import is_bond_mode
-from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.hosts import HostInterface, HostNetwork
+from _mcast_site.ingest.configs.linux.bonds import is_bond_mode
+from _mcast_site.ingest.configs.linux.links import OVS
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.devices import Device
+from _mcast_site.model.host_settings.table import BOND_OPTIONS
+from _mcast_site.model.hosts import HostInterface, HostNetwork
 
 VLAN_MTU = "VLAN MTU"
 _MAX_VNI = (1 << 24) - 1

@@ -5,14 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, replace
 
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    FILTER_TABLE,
-    TOOLS,
-    CompiledFirewall,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import SourceLine
-from multicast_harness._internal.ingest.draft.evidence import HostRules
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.ingest.configs.linux.compiled_rules import FILTER_TABLE, TOOLS, CompiledFirewall
+from _mcast_site.ingest.configs.linux.proxmox.files import SourceLine
+from _mcast_site.ingest.draft.evidence import HostRules
+from _mcast_site.model.devices import Device
 from ..blame import Culprit
 from ..line_diff import Unverified
 from ..losses import ConnectivityLoss, PossibleDrop

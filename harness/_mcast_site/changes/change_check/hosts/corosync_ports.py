@@ -4,21 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.changes.needs.catalogue import knet_port
-from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
-    Field,
-    NameCondition,
-    RangeCondition,
-    exactly,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, UDP
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site.devices import Device
+from _mcast.config.cluster import ClusterConfig, Transport
+from _mcast.net.protocols.firewall.conditions import AnyOf, Field, NameCondition, RangeCondition, exactly
+from _mcast.net.protocols.firewall.packet import LOOPBACK, UDP
+from _mcast.net.protocols.firewall.rules import FirewallRule
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.catalogue import knet_port
+from _mcast_site.changes.needs.state import parse_address
+from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses
+from _mcast_site.model.devices import Device
 
 _STANDARD_PORTS = range(5404, 5413)
 _MEMBERS_ONLY = "only the ring addresses in the node list are assumed to send to corosync's ports"

@@ -6,8 +6,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.attachments import Attachment
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.attachments import Attachment
 
 
 class Severity(Enum):

@@ -10,11 +10,9 @@ from ipaddress import ip_address
 from pathlib import PurePath
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.evidence import HostRules
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import ClusterConfig
+from _mcast.net.protocols.firewall.conditions import (
     AnyOf,
     Condition,
     Field,
@@ -22,23 +20,16 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     RangeCondition,
     exactly,
 )
-from multicast_harness._internal.net.protocols.firewall.difference import (
-    DroppedTraffic,
-    TableDifference,
-    compare_tables,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP, UDP
-from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError
-from multicast_harness._internal.net.protocols.firewall.pasted import ParsedRules, parse_rules
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Chain,
-    FirewallRule,
-    UnmodelledEffect,
-    UnsupportedRuleError,
-)
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
+from _mcast.net.protocols.firewall.difference import DroppedTraffic, TableDifference, compare_tables
+from _mcast.net.protocols.firewall.packet import IGMP, TCP, UDP
+from _mcast.net.protocols.firewall.packet_sets import TooComplexError
+from _mcast.net.protocols.firewall.pasted import ParsedRules, parse_rules
+from _mcast.net.protocols.firewall.rules import Chain, FirewallRule, UnmodelledEffect, UnsupportedRuleError
+from _mcast_site.ingest.draft.evidence import HostRules
+from _mcast_site.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.model.devices import Device
+from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit
 from ..line_diff import CLUSTER_ONLY, Unverified
 from ..losses import ConnectivityLoss, PossibleDrop

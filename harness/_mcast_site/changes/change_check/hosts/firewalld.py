@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.ingest.configs.base.notes import NoteCode
-from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.nodes import known_nodes
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, firewalld_guess
-from multicast_harness._internal.ingest.site_network.hosts import Host
+from _mcast_site.ingest.configs.base.notes import NoteCode
+from _mcast_site.ingest.configs.linux.firewalld import compile_firewalld
+from _mcast_site.ingest.configs.linux.firewalld_files import find_syntax_error
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.nodes import known_nodes
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import FirewalldFolder, firewalld_guess
+from _mcast_site.ingest.site_network.hosts import Host
 from ..line_diff import SettingChange, Unverified
 from ..pairing import DevicePair
 from .compiled_firewalls import changed_rules

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.site.devices import Device, EvaluatedHook
-from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.scripts.kernel_commands import Subject
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.model.devices import Device, EvaluatedHook
+from _mcast_site.model.host_settings.tools import Tool
+from _mcast_site.model.scripts.kernel_commands import Subject
 from ..line_diff import BootDoubt
 from .proxmox_inputs import Finding
 

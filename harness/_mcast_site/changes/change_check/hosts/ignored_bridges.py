@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.ingest.bridge_limit import IFUPDOWN2_CONF, ignored_bridges
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.load import Site
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.ingest.bridge_limit import IFUPDOWN2_CONF, ignored_bridges
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.load import Site
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..pairing import DevicePair

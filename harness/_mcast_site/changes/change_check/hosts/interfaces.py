@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
-from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_port, resolve_settings
+from _mcast_site.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.devices import Device
+from _mcast_site.model.host_settings.defaults import bond_mode, resolve_port, resolve_settings
 
 
 def compared_settings(device: Device) -> dict[str, dict[str, object]]:

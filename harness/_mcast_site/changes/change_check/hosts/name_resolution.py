@@ -7,17 +7,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.cluster_inputs.hosts_files import host_addresses
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.edited_archives import unchanged_outputs
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.cluster import ClusterNode
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, HostsEntry, effective_entries
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.assumptions import Assumption
+from _mcast.config.cluster import ClusterNode
+from _mcast.config.etc_hosts import HOSTS_FILE, HostsEntry, effective_entries
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.cluster_inputs.hosts_files import host_addresses
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.edited_archives import unchanged_outputs
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.names import match_device_name
 from ..line_diff import Unverified
 
 _ONE_SIDED = "only one version has the /etc/hosts of this host; add the file to the other version"

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from stat import S_IRGRP, S_IROTH, S_IWGRP, S_IWOTH
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.inert_files import is_inert
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.unrelated_files import places_of
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.inert_files import is_inert
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.unrelated_files import places_of
 from ..line_diff import Unverified
 
 _REMEDY = "restore the permissions, or copy both versions in the same way"

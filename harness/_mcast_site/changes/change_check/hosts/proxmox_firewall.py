@@ -11,34 +11,30 @@ from itertools import permutations
 from pathlib import PurePath
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.catalogue import knet_port
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    TOOLS,
-    CompiledFirewall,
-    CompiledRule,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
+from _mcast.net.protocols.firewall.packet import UDP, Direction, Packet
+from _mcast.net.protocols.firewall.pasted import iptables_ruleset
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.catalogue import knet_port
+from _mcast_site.ingest.configs.linux.compiled_rules import TOOLS, CompiledFirewall, CompiledRule
+from _mcast_site.ingest.configs.linux.proxmox.files import (
     FirewallFile,
     FirewallScope,
     LineProblem,
     parse_firewall_file,
 )
-from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import (
+from _mcast_site.ingest.configs.linux.proxmox.firewall import (
     USES_NFTABLES,
     compile_firewall,
     compile_nftables_guest,
     is_enabled,
     uncompiled_settings,
 )
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
-from multicast_harness._internal.ingest.file_parser import digest_of
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from _mcast_site.ingest.draft.hosts.uplinks import uplink_at
+from _mcast_site.ingest.file_parser import digest_of
+from _mcast_site.ingest.load import Site
 from ..blame import Culprit
 from ..losses import ConnectivityLoss
 from .compiled_firewalls import changed_rules, responsible_line, unverified_change

@@ -8,13 +8,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE, typed_name
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import LineProblem, SourceLine
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.load import Site
+from _mcast.assumptions import Assumption
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import PROXMOX_FILE, typed_name
+from _mcast_site.ingest.configs.linux.proxmox.files import LineProblem, SourceLine
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.load import Site
 from ..blame import Culprit
 from ..line_diff import Unverified
 from ..losses import ConnectivityLoss

@@ -6,20 +6,15 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, includes_file
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
-    SdnFile,
-    Section,
-    parse_sdn_file,
-    rejected_vnets,
-)
-from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
-from multicast_harness._internal.ingest.host_systems import INTERFACES
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.hosts import HostInterface
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.ingest.bundles.file_sets import NetworkFiles, includes_file
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.configs.linux.proxmox.sdn import SdnFile, Section, parse_sdn_file, rejected_vnets
+from _mcast_site.ingest.guest_files import GuestDevice, read_guest_devices
+from _mcast_site.ingest.host_systems import INTERFACES
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.hosts import HostInterface
+from _mcast_site.model.names import match_device_name
+from _mcast_site.model.vlan_ranges import vlans
 from ..blame import Culprit
 from ..line_diff import Unverified
 from ..losses import ConnectivityLoss

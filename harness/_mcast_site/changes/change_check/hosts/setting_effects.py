@@ -6,11 +6,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.ingest.configs.linux.bonds import BRIEF_DELAY_MS
-from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.host_settings.defaults import resolve_bond
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, SafeChange
+from _mcast_site.ingest.configs.linux.bonds import BRIEF_DELAY_MS
+from _mcast_site.ingest.configs.linux.links import DOWN, PEER_PORT
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.host_settings.defaults import resolve_bond
+from _mcast_site.model.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, SafeChange
 
 SWITCH_INDEPENDENT = frozenset({None, "active-backup", "balance-tlb", "balance-alb", "balance-slb"})
 """The bonding modes that work on ordinary switch ports. None stands for a port without a bond."""

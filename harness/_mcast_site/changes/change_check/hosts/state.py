@@ -11,22 +11,18 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
 
-from multicast_harness._internal.changes.needs.card_names import (
-    lines_naming,
-    orphaned_cards,
-    renamed_cards,
-)
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.site_network.inactive_interfaces import (
+from _mcast_site.changes.needs.card_names import lines_naming, orphaned_cards, renamed_cards
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.site_network.inactive_interfaces import (
     down_interfaces,
     inactive_interfaces,
     without_arp,
 )
-from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_settings.table import FAILOVER_OPTIONS
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
+from _mcast_site.model.attachments import OVS, Attachment, FrameTracer, Tags
+from _mcast_site.model.devices import Device
+from _mcast_site.model.host_settings.table import FAILOVER_OPTIONS
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges
 from .addressing import AddressComparison, covers, parse_interface_address, without_prefix
 from .combinations import VLAN_MTU
 from .differences import HostDifference, Severity, Surroundings

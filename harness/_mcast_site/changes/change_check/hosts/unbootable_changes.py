@@ -5,20 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_service_files import only_tunes_kernel
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.host_settings.sysctl_changes import can_pass_boot
-from multicast_harness._internal.site.scripts.boot_files import hardware_settings
-from multicast_harness._internal.site.scripts.boot_limits import find_limits, has_condition
-from multicast_harness._internal.site.scripts.boot_software import enables_firewalld, is_scheduled
-from multicast_harness._internal.site.scripts.startup_lines import (
-    is_sysctl_file,
-    parse_startup_file,
-    read_sysctls,
-)
+from _mcast.config.boot_limits import find_limits, has_condition
+from _mcast.config.boot_software import enables_firewalld, is_scheduled
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.ingest.host_service_files import only_tunes_kernel
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.model.host_settings.sysctl_changes import can_pass_boot
+from _mcast_site.model.scripts.boot_files import hardware_settings
+from _mcast_site.model.scripts.startup_lines import is_sysctl_file, parse_startup_file, read_sysctls
 from ..line_diff import BootDoubt
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files

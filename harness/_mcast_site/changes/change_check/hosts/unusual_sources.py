@@ -9,17 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import IPv4Interface, IPv4Network
 
-from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
-    Field,
-    NameCondition,
-    RangeCondition,
-    exactly,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
-from multicast_harness._internal.site.devices import Device
+from _mcast.net.protocols.firewall.conditions import AnyOf, Field, NameCondition, RangeCondition, exactly
+from _mcast.net.protocols.firewall.packet import LOOPBACK
+from _mcast.net.protocols.firewall.rules import FirewallRule
+from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses
+from _mcast_site.model.devices import Device
 
 _Match = tuple[NameCondition | RangeCondition, ...]
 

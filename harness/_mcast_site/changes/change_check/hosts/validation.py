@@ -7,22 +7,22 @@ from collections.abc import Iterator
 from ipaddress import ip_interface
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.option_values import invalid_options
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_settings.tool_doubts import (
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.configs.linux.option_values import invalid_options
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Device
+from _mcast_site.model.host_settings.tool_doubts import (
     ToolDoubt,
     ifcfg_doubts,
     ignored_options,
     relevant_doubts,
     with_any_ifupdown,
 )
-from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
-from multicast_harness._internal.site.hosts import HostInterface
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast_site.model.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
+from _mcast_site.model.hosts import HostInterface
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from .combinations import rejected_combinations
 
 _MAX_NAME_BYTES = 15

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from multicast_harness._internal.ingest.draft.measured_profiles import list_alternatives
-from multicast_harness._internal.site.changes import FaultConditions, SelectedDefault, UnknownNetwork
+from _mcast_site.ingest.draft.measured_profiles import list_alternatives
+from _mcast_site.model.changes import FaultConditions, SelectedDefault, UnknownNetwork
 
 
 def conditions_as_data(conditions: FaultConditions) -> dict[str, object]:

@@ -9,11 +9,11 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.content import from_disk
-from multicast_harness._internal.ingest.draft.measured_profiles import format_option, split_option
-from multicast_harness._internal.scenario.profiles.loader import inheritance_chain
-from multicast_harness._internal.site_options import SiteOptions
+from _mcast.scenario.profiles.loader import inheritance_chain
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.content import from_disk
+from _mcast_site.ingest.draft.measured_profiles import format_option, split_option
+from _mcast_site.site_options import SiteOptions
 
 PROFILES = "mcast-profiles"
 """The subfolder of a fix that holds the copies of the measured profiles."""

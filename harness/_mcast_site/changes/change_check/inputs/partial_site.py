@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles import Inputs, Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import choose_cluster
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
-from multicast_harness._internal.ingest.load import Site
+from _mcast_site.ingest.bundles import Inputs, Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.cluster_inputs.config_copies import choose_cluster
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.host_inputs import CLUSTER_FILES
+from _mcast_site.ingest.load import Site
 
 
 def complete_site(part: Site, old: Site) -> Site:

@@ -10,15 +10,15 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.address_references import lines_matching
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import etc_path
-from multicast_harness._internal.ingest.file_parser import digest_of
-from multicast_harness._internal.ingest.host_systems import INTERFACES, is_proxmox
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
+from _mcast.assumptions import AssumptionCode
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast_site.ingest.address_references import lines_matching
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import etc_path
+from _mcast_site.ingest.file_parser import digest_of
+from _mcast_site.ingest.host_systems import INTERFACES, is_proxmox
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.service_inputs import read_text
 from ..line_diff import EndangeredNeed, Unverified
 
 _SUFFIX = ".new"

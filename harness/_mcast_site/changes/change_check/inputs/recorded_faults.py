@@ -10,10 +10,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.file_parser import FileStatus
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.observed_state import DIAGNOSE_ADVICE, STATUS_ADVICE
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.file_parser import FileStatus
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.observed_state import DIAGNOSE_ADVICE, STATUS_ADVICE
 from .written_fix import is_written_fix
 
 

@@ -10,46 +10,27 @@ from functools import partial
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.bundles import (
-    InputFileError,
-    Inputs,
-    Member,
-    MemberKind,
-    Unread,
-)
-from multicast_harness._internal.ingest.bundles.file_sets import (
-    NETWORK_FILES,
-    NetworkFiles,
-    join_network_files,
-)
-from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file
-from multicast_harness._internal.ingest.cluster_inputs.config_copies import cluster_differences
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.pasted import with_host
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.switches.port_model import keep_default_state
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, assign_profiles
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.edited_archives import (
-    apply_edits,
-    unchanged_outputs,
-)
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import (
-    FileParser,
-    FileStatus,
-    InputFile,
-    digest_of,
-    is_pasted_copy,
-)
-from multicast_harness._internal.ingest.host_inputs import is_sysctl, network_files
-from multicast_harness._internal.ingest.load import Site, reject_nested_copy
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.ingest.switch_state import with_reported_mtus
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.errors import ScenarioError
+from _mcast_site.ingest.bundles import InputFileError, Inputs, Member, MemberKind, Unread
+from _mcast_site.ingest.bundles.file_sets import NETWORK_FILES, NetworkFiles, join_network_files
+from _mcast_site.ingest.bundles.service_files import is_ceph_file
+from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.configs.pasted import with_host
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.switches.port_model import keep_default_state
+from _mcast_site.ingest.draft.hosts.uplinks import is_host, names_in_path
+from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, assign_profiles
+from _mcast_site.ingest.draft.progress import named_switches
+from _mcast_site.ingest.edited_archives import apply_edits, unchanged_outputs
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of, is_pasted_copy
+from _mcast_site.ingest.host_inputs import is_sysctl, network_files
+from _mcast_site.ingest.load import Site, reject_nested_copy
+from _mcast_site.ingest.service_inputs import read_text
+from _mcast_site.ingest.switch_state import with_reported_mtus
+from _mcast_site.site_options import NO_OPTIONS, SiteOptions
 from ..line_diff import Unverified
 from ..unevaluated import is_compared_separately, unevaluated_settings
 from .partial_site import complete_site

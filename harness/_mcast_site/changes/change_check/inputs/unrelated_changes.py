@@ -9,13 +9,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from stat import S_IXUSR
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.bundles import InputFileError, Member, Unread
-from multicast_harness._internal.ingest.bundles.inert_files import is_harmless_edit, is_inert
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import digest_of
-from multicast_harness._internal.ingest.load import Site, with_restored_files
-from multicast_harness._internal.ingest.unrelated_files import places_of
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.bundles import InputFileError, Member, Unread
+from _mcast_site.ingest.bundles.inert_files import is_harmless_edit, is_inert
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.file_parser import digest_of
+from _mcast_site.ingest.load import Site, with_restored_files
+from _mcast_site.ingest.unrelated_files import places_of
 
 _ROUTINE = "this file has changed, but not in a way that can affect a need"
 Entry = Member | Unread

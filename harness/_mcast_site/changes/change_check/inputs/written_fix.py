@@ -14,20 +14,20 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.emit.differences import apply_commands, supports
-from multicast_harness._internal.ingest.bundles import InputFileError, Member, Snapshot
-from multicast_harness._internal.ingest.bundles.catalogue import is_debris
-from multicast_harness._internal.ingest.bundles.content import from_disk
-from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item
-from multicast_harness._internal.ingest.cluster_inputs.auth_keys import key_fingerprints, key_source
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import FileParser, digest_of
-from multicast_harness._internal.ingest.load import Site, load_site
-from multicast_harness._internal.output import MANIFEST
-from multicast_harness._internal.site.changes import NO_CONDITIONS, AddressRemoval, FaultConditions
-from multicast_harness._internal.site.patches import apply_hunks, parse_patch
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from _mcast.output import MANIFEST
+from _mcast_site.emit.differences import apply_commands, supports
+from _mcast_site.ingest.bundles import InputFileError, Member, Snapshot
+from _mcast_site.ingest.bundles.catalogue import is_debris
+from _mcast_site.ingest.bundles.content import from_disk
+from _mcast_site.ingest.bundles.service_files import all_files, firewalld_item
+from _mcast_site.ingest.cluster_inputs.auth_keys import key_fingerprints, key_source
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.file_keys import file_key
+from _mcast_site.ingest.file_parser import FileParser, digest_of
+from _mcast_site.ingest.load import Site, load_site
+from _mcast_site.model.changes import NO_CONDITIONS, AddressRemoval, FaultConditions
+from _mcast_site.model.patches import apply_hunks, parse_patch
+from _mcast_site.site_options import NO_OPTIONS, SiteOptions
 from .fix_conditions import conditions_as_data, conditions_from_data
 from .fix_options import PROFILES, combine_options, options_as_data, options_from_data
 

@@ -7,16 +7,11 @@ from dataclasses import asdict, dataclass, replace
 from functools import cache, partial
 from ipaddress import ip_network
 
-from multicast_harness._internal.ingest.configs.base.classify import defined_names, referring_lines
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
-from multicast_harness._internal.site.access_lists import (
-    denies,
-    matched_packets,
-    matches_everything,
-    newly_denied,
-)
-from multicast_harness._internal.site.devices import AclEntry, Port, RoutedInterface
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
+from _mcast_site.ingest.configs.base.classify import defined_names, referring_lines
+from _mcast_site.model.access_lists import denies, matched_packets, matches_everything, newly_denied
+from _mcast_site.model.devices import AclEntry, Port, RoutedInterface
 from ..line_diff import SettingChange
 from ..losses import ConnectivityLoss, PossibleDrop
 from .change import SwitchChange

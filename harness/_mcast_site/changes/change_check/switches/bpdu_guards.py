@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.line_scope import ports_of
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
+from _mcast_site.ingest.configs.base.line_rules import Effect
+from _mcast_site.ingest.configs.base.line_scope import ports_of
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from ..line_diff import SettingChange
 from .change import SwitchChange
 

@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 from difflib import SequenceMatcher
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
-from multicast_harness._internal.site.switchports import switchports
-from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from _mcast.assumptions import Assumption
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.draft.redaction import redacted_lines
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
+from _mcast_site.model.switchports import switchports
+from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from ..blame import Culprit
 from ..inventory import Inventory, Usage
 from ..line_diff import SettingChange, Unverified

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.emit.effects import EffectTable
-from multicast_harness._internal.emit.model import OutageScope, SwitchEffect
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.emit.effects import EffectTable
+from _mcast_site.emit.model import OutageScope, SwitchEffect
+from _mcast_site.ingest.configs.base.classify import rule_for
 from ..line_diff import SettingChange, Unverified
 from .change import SwitchChange, is_setting
 from .idle_subjects import idle_subjects

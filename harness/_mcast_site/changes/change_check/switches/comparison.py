@@ -8,12 +8,12 @@ from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from ..inventory import Inventory
 from ..line_diff import Unverified
 from ..pairing import DevicePair

@@ -7,14 +7,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import ip_address
 
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.link_rules import Segment, VlanMembership, segment_of
-from multicast_harness._internal.site.port_index import (
-    carried_vlans,
-    routed_segment,
-    untagged_vlan,
-)
+from _mcast.config.link_rules import Segment, VlanMembership, segment_of
+from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast_site.model.devices import Device, Port, RoutedInterface
+from _mcast_site.model.port_index import carried_vlans, routed_segment, untagged_vlan
 
 JUMBO = 9000
 """The MTU that hosts use for jumbo frames. A switch's MTU may vary above this size without any effect."""

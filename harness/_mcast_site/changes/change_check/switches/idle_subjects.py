@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from itertools import product
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.site.devices import vlan_subject
-from multicast_harness._internal.site.names import is_management_port
-from multicast_harness._internal.site.port_index import untagged_vlan
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.model.devices import vlan_subject
+from _mcast_site.model.names import is_management_port
+from _mcast_site.model.port_index import untagged_vlan
 from .change import SwitchChange
 from .fabric import is_enabled
 

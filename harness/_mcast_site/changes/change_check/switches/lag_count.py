@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.ingest.configs.switches.junos_lags import read_lag_count
+from _mcast_site.ingest.configs.switches.junos_lags import read_lag_count
 from ..blame import Culprit
 from ..line_diff import Unverified
 from ..pairing import DevicePair

@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.ingest.configs.base.classify import is_negated
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.statement_values import minimum_links
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.port_index import member_vlans
+from _mcast_site.ingest.configs.base.classify import is_negated
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.statement_values import minimum_links
+from _mcast_site.model.devices import Port
+from _mcast_site.model.port_index import member_vlans
 from ..host_ports import HostPorts
 from ..inventory import Inventory
 from ..line_diff import SettingChange, Unverified

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.ingest.configs.base.classify import defined_names, login_filter, rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.logins import (
+from _mcast_site.ingest.configs.base.classify import defined_names, login_filter, rule_for
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.base.line_rules import Effect
+from _mcast_site.ingest.configs.base.logins import (
     FULL_RIGHTS,
     PREDEFINED_CLASSES,
     LoginRole,
@@ -18,9 +18,9 @@ from multicast_harness._internal.ingest.configs.base.logins import (
     defined_class,
     login_setting,
 )
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.draft.redaction import redacted_lines
 from ..line_diff import Unverified, ignored_lines
 from ..pairing import DevicePair
 

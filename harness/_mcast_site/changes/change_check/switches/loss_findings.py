@@ -6,15 +6,15 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.devices import Port, RoutedInterface, Vlan, vlan_subject
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from _mcast.assumptions import Assumption
+from _mcast.secrets import redact
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.model.devices import Port, RoutedInterface, Vlan, vlan_subject
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import format_vlans
+from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from ..blame import Culprit
 from ..line_diff import SettingChange, Unverified
 from ..losses import ConnectivityLoss, PossibleLoss, PrunedVlans, ReplacedVlans

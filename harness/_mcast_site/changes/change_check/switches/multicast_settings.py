@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields, replace
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.unmodelled import CONSUMED, UNMODELLED
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.site.devices import Device, Feature, Groups, State, vlan_subject
+from _mcast.assumptions import Assumption
+from _mcast_site.ingest.configs.base.ports import parse_port_list
+from _mcast_site.ingest.configs.unmodelled import CONSUMED, UNMODELLED
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.model.devices import Device, Feature, Groups, State, vlan_subject
 from ..line_diff import SettingChange, Unverified
 from .change import SwitchChange
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.read import Configuration, read
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.switchports import switchports
+from _mcast_site.ingest.configs.read import Configuration, read
+from _mcast_site.model.devices import Port
+from _mcast_site.model.switchports import switchports
 from ..pairing import DevicePair, Pairing
 from .change import is_setting
 from .multicast_settings import is_multicast_change

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import asdict
 from typing import NamedTuple
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import PortTree, port_tree
-from multicast_harness._internal.site.tree_timers import MIGRATE_TIME_S
+from _mcast.config.tree_timers import MIGRATE_TIME_S
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.port_trees import PortTree, port_tree
 from ..line_diff import Downtime, SettingChange
 from .change import SwitchChange
 from .fabric import is_enabled

@@ -10,15 +10,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT, UNMODELLED
-from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
-from multicast_harness._internal.site.port_flags import PORT_FLAGS
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import port_tree
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
-from multicast_harness._internal.site.tree_settings import Edge
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.configs.unmodelled import PER_PORT, UNMODELLED
+from _mcast_site.ingest.draft.port_usage import KNOWN_MODES
+from _mcast_site.model.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
+from _mcast_site.model.port_flags import PORT_FLAGS
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.port_trees import port_tree
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
+from _mcast_site.model.tree_settings import Edge
 from ..inventory import Usage, names_any
 from ..line_diff import CLUSTER_ONLY, EndangeredNeed, SettingChange
 from ..losses import ConnectivityLoss

@@ -13,10 +13,10 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.link_rules import Segment, segment_of
-from multicast_harness._internal.site.port_index import member_vlans, switched_vlan, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.config.link_rules import Segment, segment_of
+from _mcast_site.model.devices import Device, Port, RoutedInterface
+from _mcast_site.model.port_index import member_vlans, switched_vlan, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..inventory import Inventory, Usage
 from .change import SwitchChange
 from .fabric import JUMBO, AttachedPort, End, Fabric, Tag, is_enabled

@@ -5,14 +5,10 @@ from __future__ import annotations
 from functools import cached_property
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.statement_values import (
-    is_pool_subnet,
-    served_interface,
-    served_subnet,
-)
-from multicast_harness._internal.net.addresses import parse_network
-from multicast_harness._internal.site.devices import RoutedInterface
+from _mcast.net.addresses import parse_network
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.statement_values import is_pool_subnet, served_interface, served_subnet
+from _mcast_site.model.devices import RoutedInterface
 from ..line_diff import SettingChange
 from .change import SwitchChange
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection
 from dataclasses import asdict
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.site.switch_settings.routing import Destination, SwitchRoute
+from _mcast_site.model.switch_settings.routing import Destination, SwitchRoute
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange
 from ..losses import ConnectivityLoss
 from .change import SwitchChange

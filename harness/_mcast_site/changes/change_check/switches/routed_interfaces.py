@@ -11,11 +11,11 @@ from collections.abc import Collection, Iterator
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, ip_interface
 from itertools import product
 
-from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
-from multicast_harness._internal.site.names import is_management_port
-from multicast_harness._internal.site.port_index import switched_vlan, untagged_vlan
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.draft.cluster_networks import parse_ipv4
+from _mcast_site.model.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
+from _mcast_site.model.names import is_management_port
+from _mcast_site.model.port_index import switched_vlan, untagged_vlan
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..losses import ConnectivityLoss
 from .access_lists import stricter_lists

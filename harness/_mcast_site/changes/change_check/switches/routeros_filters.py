@@ -6,9 +6,15 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import asdict
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.switches.routeros_firewall import (
+from _mcast.net.protocols.firewall.conditions import Field, NameCondition, exactly
+from _mcast.net.protocols.firewall.difference import DroppedTraffic, compare_tables
+from _mcast.net.protocols.firewall.packet import ICMP, TCP, UDP
+from _mcast.net.protocols.firewall.packet_sets import Packets, PacketSets, TooComplexError
+from _mcast.net.protocols.firewall.rules import FirewallRule, RuleAction, UnsupportedRuleError
+from _mcast.net.protocols.firewall.set_matching import Matcher
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.switches.routeros_firewall import (
     FILTER_MENUS,
     NAT_MENUS,
     PEER_MENU,
@@ -17,23 +23,9 @@ from multicast_harness._internal.ingest.configs.switches.routeros_firewall impor
     parse_nat_menu,
     peer_addresses,
 )
-from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import MenuTables, tables
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, NameCondition, exactly
-from multicast_harness._internal.net.protocols.firewall.difference import DroppedTraffic, compare_tables
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, TCP, UDP
-from multicast_harness._internal.net.protocols.firewall.packet_sets import (
-    Packets,
-    PacketSets,
-    TooComplexError,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    FirewallRule,
-    RuleAction,
-    UnsupportedRuleError,
-)
-from multicast_harness._internal.net.protocols.firewall.set_matching import Matcher
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.ingest.configs.switches.routeros_lists import InterfaceLists
+from _mcast_site.ingest.configs.switches.routeros_tables import MenuTables, tables
+from _mcast_site.model.devices import Device
 from ..line_diff import SettingChange
 from ..losses import ConnectivityLoss, PossibleDrop
 from .change import SwitchChange

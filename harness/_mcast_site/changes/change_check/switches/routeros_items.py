@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Hashable, Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.base.classify import is_negated
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
-from multicast_harness._internal.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.base.classify import is_negated
+from _mcast_site.ingest.configs.base.line_coverage import Clause, LineCoverage
+from _mcast_site.ingest.configs.read import Configuration
 from ..line_diff import ConfigSetting, SettingChange
 
 _IDENTITY = re.compile(r"(?<!\S)(?:(?:default-)?name|default|public-key)=\S+|^address=\S+")

@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.base.classify import rule_for
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.base.line_rules import Effect
+from _mcast_site.ingest.configs.read import Configuration
 
 _SCRIPT_MENU = "/system script"
 _CODE_PROPERTY = {_SCRIPT_MENU: "source", "/system scheduler": "on-event"}

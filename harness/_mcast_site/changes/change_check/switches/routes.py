@@ -6,12 +6,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.site.access_lists import MULTICAST
-from multicast_harness._internal.site.devices import RoutedInterface
-from multicast_harness._internal.site.names import is_management_port
-from multicast_harness._internal.site.switch_settings.routing import Destination, SwitchRoute
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.access_lists import MULTICAST
+from _mcast_site.model.devices import RoutedInterface
+from _mcast_site.model.names import is_management_port
+from _mcast_site.model.switch_settings.routing import Destination, SwitchRoute
 
 _SHORTEST_ALLOCATION = 8
 _SITE_PREFIX_LENGTH = 16

@@ -7,8 +7,8 @@ from functools import cached_property
 from ipaddress import IPv4Network
 from itertools import chain
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.classify import (
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.ingest.configs.base.classify import (
     breaks_any,
     defined_names,
     is_negated,
@@ -16,23 +16,19 @@ from multicast_harness._internal.ingest.configs.base.classify import (
     rule_for,
     virtual_address,
 )
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.base.line_rules import (
-    Effect,
-    Impact,
-    Rule,
-)
-from multicast_harness._internal.ingest.configs.base.line_scope import ports_of
-from multicast_harness._internal.ingest.configs.base.notes import NoteCode
-from multicast_harness._internal.ingest.configs.base.setting_effects.filters import SINGLE_MIRROR_PORT
-from multicast_harness._internal.ingest.configs.base.setting_effects.links import (
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.base.line_rules import Effect, Impact, Rule
+from _mcast_site.ingest.configs.base.line_scope import ports_of
+from _mcast_site.ingest.configs.base.notes import NoteCode
+from _mcast_site.ingest.configs.base.setting_effects.filters import SINGLE_MIRROR_PORT
+from _mcast_site.ingest.configs.base.setting_effects.links import (
     DYNAMIC_LACP,
     INGRESS_FILTERING,
     UNTAGGED_FRAMES_ONLY,
 )
-from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
-from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH, FeatureList, ListKind
+from _mcast_site.ingest.configs.base.setting_effects.routing import CONVERGENCE
+from _mcast_site.ingest.configs.switches.junos_lags import device_count, read_lag_count
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH, FeatureList, ListKind
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
 from .access_lists import OutboundLists
 from .bpdu_guards import BpduGuards

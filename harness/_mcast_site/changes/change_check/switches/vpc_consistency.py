@@ -10,15 +10,15 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, replace
 from functools import lru_cache
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.state import ByIdentity
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.port_index import untagged_vlan
-from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
-from multicast_harness._internal.site.switchports import switchports
-from multicast_harness._internal.site.tree_settings import Edge
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.state import ByIdentity
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.port_index import untagged_vlan
+from _mcast_site.model.port_trees import port_tree, switch_protocol
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
+from _mcast_site.model.switchports import switchports
+from _mcast_site.model.tree_settings import Edge
 from ..line_diff import EndangeredNeed, Unverified
 from .change import SwitchChange
 from .fabric import is_enabled

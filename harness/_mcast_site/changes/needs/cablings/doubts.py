@@ -6,12 +6,12 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.draft.neighbours.netbox import format_cables
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card, SwitchLink
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import AssumptionCode
+from _mcast.text import join_names
+from _mcast_site.ingest.draft.neighbours.netbox import format_cables
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Card, SwitchLink
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.port_index import member_vlans
 from ..assessment import Assessment
 from ..crossings import NewCrossing, ProvenPaths, TrafficAspect
 from ..hops import HostHop

@@ -7,14 +7,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
-    find_cluster_loss_at_expiry,
-)
-from multicast_harness._internal.ingest.draft.fault_conditions import condition_assumptions
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
-from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
-from multicast_harness._internal.site_options import MULTICAST_WORKS
+from _mcast_site.diagnosis.topics.multicast.delivery_findings import find_cluster_loss_at_expiry
+from _mcast_site.ingest.draft.fault_conditions import condition_assumptions
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import STAND_IN
+from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
+from _mcast_site.site_options import MULTICAST_WORKS
 from ..evidence import read_evidence
 from ..lost_multicast import avoids_reported_loss
 from ..start_state.start_comparison import agrees_with_evidence, observed_pattern

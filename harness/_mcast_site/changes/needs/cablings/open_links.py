@@ -7,20 +7,14 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, PhysicalUplink
-from multicast_harness._internal.ingest.site_network.wiring import (
-    Cable,
-    Card,
-    Subnet,
-    lag_bundling,
-    tagged_addresses,
-)
-from multicast_harness._internal.site.cards.placement import SubnetPlaces
-from multicast_harness._internal.site.descriptions import Certainty
-from multicast_harness._internal.site.devices import STANDARD_MTU, Port
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast_site.ingest.draft.vlan import vlan_by_address
+from _mcast_site.ingest.site_network.hosts import Bundling, Host, PhysicalUplink
+from _mcast_site.ingest.site_network.wiring import Cable, Card, Subnet, lag_bundling, tagged_addresses
+from _mcast_site.model.cards.placement import SubnetPlaces
+from _mcast_site.model.descriptions import Certainty
+from _mcast_site.model.devices import STANDARD_MTU, Port
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..catalogue import list_needs
 from ..versions import Versions
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cached_property
 
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from ..state import SiteState
 from .open_links import FreePort, OpenLink
 

@@ -10,17 +10,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import (
-    STAND_IN,
-    Cable,
-    Card,
-    Subnet,
-    tagged_addresses,
-)
-from multicast_harness._internal.site.changes import NO_CONDITIONS
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.port_index import member_vlans
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card, Subnet, tagged_addresses
+from _mcast_site.model.changes import NO_CONDITIONS
+from _mcast_site.model.names import match_device_name
+from _mcast_site.model.port_index import member_vlans
 from ..assessment import Assessment
 from ..flows import NamedFlow
 from ..start_state.start_comparison import agrees_with_evidence, observed_pattern

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.runner.sensitivity import unknown_of
-from multicast_harness._internal.ingest.load import Site
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.runner.sensitivity import unknown_of
+from _mcast_site.ingest.load import Site
 from ..multicast import MulticastDelivery
 from ..start_state.start_comparison import observed_pattern
 from ..state import SiteState

@@ -10,19 +10,19 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.packets import denies_packet
-from multicast_harness._internal.engine.runner.sensitivity import unknown_of
-from multicast_harness._internal.ingest.draft.measured_profiles import list_alternatives
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.changes import FaultConditions, SelectedDefault
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.site_options import MULTICAST_LOST
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.sensitivity import unknown_of
+from _mcast.net.protocols.firewall.packet import Direction
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.packets import denies_packet
+from _mcast_site.ingest.draft.measured_profiles import list_alternatives
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import OwnAddress
+from _mcast_site.model.changes import FaultConditions, SelectedDefault
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.vlan_ranges import format_vlans
+from _mcast_site.site_options import MULTICAST_LOST
 from ..assessment import Assessment
 from ..catalogue import corosync_needs, multicast_group
 from ..delivery import Connection, Health

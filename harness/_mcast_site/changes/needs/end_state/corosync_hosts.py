@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, parse_hosts
+from _mcast.config.cluster import Transport
+from _mcast.config.etc_hosts import HOSTS_FILE, parse_hosts
 from ..assessment import Assessment
 from ..catalogue import link_connections
 from ..delivery import Connection, ConnectionOutcome, Health

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.scripts.kernel_commands import KernelCommand
 from ..assessment import Assessment
 from .subnets import configured_nodes
 

@@ -6,15 +6,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.site.descriptions import (
+from _mcast.config.link_rules import Segment
+from _mcast_site.model.descriptions import (
     SPARE,
     is_storage_server,
     is_upstream,
     may_be_upstream_switch,
     may_describe_other_device,
 )
-from multicast_harness._internal.site.link_rules import Segment
-from multicast_harness._internal.site.port_index import carried_vlans
+from _mcast_site.model.port_index import carried_vlans
 from ..state import SiteState
 from ..switching import ActivePort
 

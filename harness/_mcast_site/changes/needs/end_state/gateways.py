@@ -13,12 +13,12 @@ from functools import cached_property
 from ipaddress import IPv4Network
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.values import LARGEST_MTU
-from multicast_harness._internal.site.link_rules import Segment
+from _mcast.config.link_rules import Segment
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.values import LARGEST_MTU
+from _mcast_site.ingest.configs.linux.static_routes import allows_remote_gateway
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.wiring import STAND_IN
 from ..assessment import Assessment
 from ..delivery import ConnectionOutcome, Health
 from ..filters.remote_access import remote_access

@@ -11,13 +11,13 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.attachments import Attachment
-from multicast_harness._internal.site.link_rules import Segment
-from multicast_harness._internal.site.port_index import carried_vlans
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast.config.link_rules import Segment
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.attachments import Attachment
+from _mcast_site.model.port_index import carried_vlans
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from ..delivery import ConnectionOutcome, Health
 from ..state import SiteState
 from ..switching import ActivePort

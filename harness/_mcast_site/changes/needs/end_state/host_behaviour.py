@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.host_settings.reloads import kept_mtus, kept_options
-from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, tool_doubts
-from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.hosts import HostNetwork
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.cluster import Transport
+from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.host_settings.reloads import kept_mtus, kept_options
+from _mcast_site.model.host_settings.tool_doubts import guessed_settings, tool_doubts
+from _mcast_site.model.host_settings.tools import Tool
+from _mcast_site.model.hosts import HostNetwork
 from ..assessment import Assessment, NeedResult
 from ..cablings.snooping import question_about_flooding
 from .results import end_state_needs

@@ -7,10 +7,10 @@ from dataclasses import fields, replace
 from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Network
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.ingest.site_network.wiring import reachable_vlans
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
+from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
+from _mcast_site.ingest.site_network.wiring import reachable_vlans
 from ..assessment import Assessment
 from ..state import SiteState, link_addresses, parse_address
 from .gateways import Gateways

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.host_settings.defaults import resolve_bond
-from multicast_harness._internal.site.host_settings.tool_doubts import may_be_ignored, uncompared_options
-from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS, depends_on_root
-from multicast_harness._internal.text import join_names
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast.text import join_names
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.host_settings.defaults import resolve_bond
+from _mcast_site.model.host_settings.tool_doubts import may_be_ignored, uncompared_options
+from _mcast_site.model.port_trees import USUAL_ROOT_TIMERS, depends_on_root
 from ..assessment import Assessment
 from ..delivery import Health
 from ..state import SiteState

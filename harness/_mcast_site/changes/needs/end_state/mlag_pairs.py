@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.ingest.site_network.hosts import Exit
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.port_index import carried_vlans, untagged_vlan
+from _mcast_site.ingest.site_network.hosts import Exit
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.port_index import carried_vlans, untagged_vlan
 from ..assessment import Assessment
 from ..delivery import ConnectionOutcome, Health
 from ..state import SiteState

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.assumptions import AssumptionCode
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.site_network.hosts import OwnAddress
 from ..assessment import Assessment, NeedResult, Pair, severity
 from ..catalogue import MEMBERSHIPS, Need
 from ..delivery import Connection, ConnectionOutcome, Health, TracedRoute

@@ -11,8 +11,8 @@ from ipaddress import IPv4Network, IPv6Network
 from itertools import permutations
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
 from ..assessment import Assessment
 from ..delivery import Connection, ConnectionOutcome, Health
 from ..state import SiteState, link_addresses

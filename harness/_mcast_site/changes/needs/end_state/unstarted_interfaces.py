@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.inactive_interfaces import inactive_interfaces
 from ..assessment import Assessment
 from .subnets import configured_nodes
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.hosts import Host, NextHop
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.devices import AclEntry, VlanFilter, vlan_subject
-from multicast_harness._internal.site.link_rules import Segment
+from _mcast.config.link_rules import Segment
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.hosts import Host, NextHop
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import AclEntry, VlanFilter, vlan_subject
 from ..assessment import Assessment, NeedResult
 from ..delivery import Connection, Health
 from ..end_state.edge_ports import EdgePorts

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
-from multicast_harness._internal.ingest.site_network.hosts import Host, NextHop
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.packet import UDP, Direction
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.node_firewalls import NodeFirewall
+from _mcast_site.ingest.site_network.hosts import Host, NextHop
 from ..delivery import Connection, ConnectionOutcome, Health
 from ..packets import describe_packet, first_packet
 

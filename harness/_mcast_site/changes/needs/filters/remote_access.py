@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network, IPv6Address, IPv6Interface
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.access_lists import denies, matches_everything
-from multicast_harness._internal.site.acl_conditions import address_range
-from multicast_harness._internal.site.devices import AclEntry
+from _mcast.config.acl_conditions import address_range
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet import TCP, UDP
+from _mcast.net.wire.ipv4 import ANY_ADDRESS
+from _mcast.net.wire.membership import Address
+from _mcast_site.model.access_lists import denies, matches_everything
+from _mcast_site.model.devices import AclEntry
 from ..assessment import Assessment
 from ..delivery import CLIENT_PORT, Connection, ConnectionOutcome, Health
 from ..packets import denies_packet, first_packet, reply_to

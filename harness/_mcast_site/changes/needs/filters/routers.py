@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.protocols.firewall.packet import Packet
+from _mcast.net.wire.membership import Address
 from ..delivery import Connection, ConnectionOutcome, Health
 from ..packets import describe_packet, first_packet, reply_to
 from ..state import SiteState

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS, parse_boot_scripts
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject
+from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS, parse_boot_scripts
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject
 from ..evidence import is_same_host
 
 _HARMLESS_SETTINGS = {

@@ -7,17 +7,17 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, chain_results
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.site.host_files import StartupCommand
-from multicast_harness._internal.site.linux_commands import LinuxCommand, firewall_call
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast.config.linux_commands import LinuxCommand, firewall_call
+from _mcast.net.protocols.firewall.loading import load_ruleset
+from _mcast.net.protocols.firewall.outcomes import FlowContext, chain_results
+from _mcast.net.protocols.firewall.packet import Direction, OwnAddress, Packet
+from _mcast.net.protocols.firewall.rules import TooManyRulesError
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.plan.types.devices import FirewallCommand
+from _mcast_site.ingest.node_firewalls import NodeFirewall
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.host_files import StartupCommand
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..crossings import RouteSource
 from ..hops import HostHop
 from ..membership_filters import membership_messages

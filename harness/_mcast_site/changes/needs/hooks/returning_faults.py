@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.collect.boot_scripts import parse_boot_scripts
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.edited_archives import boot_commands, include_line
-from multicast_harness._internal.ingest.included_rules import included_files
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.host_files import StartupCommand
-from multicast_harness._internal.site.openings import Manager
-from multicast_harness._internal.site.scripts.boot_files import STOCK_SCRIPT
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast_site.collect.boot_scripts import parse_boot_scripts
+from _mcast_site.ingest.bundles import Member
+from _mcast_site.ingest.bundles.service_files import all_files
+from _mcast_site.ingest.edited_archives import boot_commands, include_line
+from _mcast_site.ingest.included_rules import included_files
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.host_files import StartupCommand
+from _mcast_site.model.openings import Manager
+from _mcast_site.model.scripts.boot_files import STOCK_SCRIPT
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..crossings import RouteSource
 from ..evidence import is_same_host
 from ..state import SiteState

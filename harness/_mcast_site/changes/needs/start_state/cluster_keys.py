@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.cluster_inputs.auth_keys import key_fingerprints
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.cluster_config.editing import key_file
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.config.cluster import ClusterConfig
+from _mcast.scenario.cluster_config.editing import key_file
+from _mcast_site.ingest.cluster_inputs.auth_keys import key_fingerprints
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.names import match_device_name
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

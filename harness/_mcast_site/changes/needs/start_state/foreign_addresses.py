@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.topics.hosts.identities import STATIC_STATES, find_mac_owner
-from multicast_harness._internal.facts.hosts import Neighbour
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import AddressRemoval
+from _mcast_site.diagnosis.topics.hosts.identities import STATIC_STATES, find_mac_owner
+from _mcast_site.facts.hosts import Neighbour
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.changes import AddressRemoval
 from ..evidence import is_same_host, read_evidence
 from ..state import ForeignAddress, SiteState, parse_address
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_network
 
-from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property
+from _mcast_site.health.comparison import Aspect, HealthPattern, Property
 from ..assessment import Assessment
 from ..state import SiteState, link_addresses
 

@@ -6,17 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.health.comparison import (
-    RING,
-    Aspect,
-    HealthPattern,
-    Property,
-    pattern_of,
-)
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.terminal import replace_unprintable
+from _mcast_site.health.comparison import RING, Aspect, HealthPattern, Property, pattern_of
+from _mcast_site.health.symptom import Symptom
+from _mcast_site.ingest.load import Site
 from ..assessment import Assessment
 from ..catalogue import QUORUM_DEVICE
 from ..evidence import read_evidence

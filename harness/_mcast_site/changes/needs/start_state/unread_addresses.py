@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.address_references import assigned_addresses
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.net.wire.membership import Address
+from _mcast_site.ingest.address_references import assigned_addresses
+from _mcast_site.ingest.load import Site
+from _mcast_site.model.names import match_device_name
 
 
 class UnreadAddress(NamedTuple):

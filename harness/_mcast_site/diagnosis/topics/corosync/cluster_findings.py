@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.advice import absent_node_remedy
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.incidents.current_state import latest_status
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.diagnosis.advice import absent_node_remedy
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.incidents.current_state import latest_status
+from _mcast_site.facts import ClusterLink, ClusterSeen
+from _mcast_site.facts.names import join_names
 
 
 def find_missing_nodes(case: FactIndex) -> RuleFinding | None:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.facts.event_kinds import EventKind
+from _mcast_site.diagnosis.cause_types import KnownCause, Level
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.facts.event_kinds import EventKind
 from ..firewall import firewall_findings as firewalls
 from ..hosts import address_findings as addresses
 from ..hosts import log_host_findings as host_logs

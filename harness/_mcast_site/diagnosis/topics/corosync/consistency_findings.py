@@ -6,20 +6,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_location import Address
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    is_whole_now,
-    latest_status,
-)
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.hosts import CorosyncSettings
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.cluster_location import Address
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.incidents.current_state import is_whole_now, latest_status
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.hosts import CorosyncSettings
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.names import join_names
 from ..hosts.host_state import host_states
 from ..hosts.quality_findings import latency_weight
 from .log_findings import find_bad_packets

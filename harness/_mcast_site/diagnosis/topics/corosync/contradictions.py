@@ -5,22 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    SAME_STATE_S,
-    latest_status,
-)
-from multicast_harness._internal.facts import (
-    ClusterLink,
-    ClusterSeen,
-    Fact,
-    TotemSettings,
-)
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import CorosyncSettings, KnetLink
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.pacemaker import PacemakerView
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.current_state import SAME_STATE_S, latest_status
+from _mcast_site.facts import ClusterLink, ClusterSeen, Fact, TotemSettings
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import CorosyncSettings, KnetLink
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.pacemaker import PacemakerView
 from ..vrrp.state import inoperable_routers
 
 _Conflicts = Iterator[tuple[Fact, str]]

@@ -5,40 +5,27 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.corosync_settings import (
-    canonical_settings,
-    compare_settings,
-    setting_row,
-)
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
-from multicast_harness._internal.diagnosis.review.health import shows_all_members
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import (
-    ClusterLink,
-    ClusterSeen,
-    Fact,
-    GroupJoined,
-)
-from multicast_harness._internal.facts.canonical import is_loopback, parse_ip_address
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.hosts import (
+from _mcast.config.corosync_keys import Trait
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.corosync_settings import canonical_settings, compare_settings, setting_row
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.graded_findings import Graded, shell
+from _mcast_site.diagnosis.review.health import shows_all_members
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import ClusterLink, ClusterSeen, Fact, GroupJoined
+from _mcast_site.facts.canonical import is_loopback, parse_ip_address
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.hosts import (
     CorosyncSettings,
     CorosyncUnreachable,
     KeyFingerprint,
     KnetLink,
     QuorumDevice,
 )
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.text import name_node
-from multicast_harness._internal.facts.traffic import (
-    QNETD_PORT,
-    CorosyncVersion,
-    NameAddress,
-)
-from multicast_harness._internal.site.corosync_keys import Trait
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.text import name_node
+from _mcast_site.facts.traffic import QNETD_PORT, CorosyncVersion, NameAddress
 from ..hosts.host_paths import ClusterStatus, is_stopped, stopped_units
 from ..hosts.host_state import HostFacts, host_states
 

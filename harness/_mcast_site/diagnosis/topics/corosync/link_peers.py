@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.traffic import Traffic, find_traffic
-from multicast_harness._internal.facts import ClusterLink, Fact
-from multicast_harness._internal.facts.hosts import KnetLink
-from multicast_harness._internal.facts.traffic import BY_POSITION, ReachablePeers
+from _mcast_site.diagnosis.traffic import Traffic, find_traffic
+from _mcast_site.facts import ClusterLink, Fact
+from _mcast_site.facts.hosts import KnetLink
+from _mcast_site.facts.traffic import BY_POSITION, ReachablePeers
 
 
 def with_link_peers(facts: tuple[Fact, ...]) -> tuple[Fact, ...]:

@@ -7,39 +7,24 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from statistics import median_low
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.incidents.scope import (
-    is_deliberate_fencing,
-    pause_duration_s,
-)
-from multicast_harness._internal.diagnosis.incidents.timeline import FLAP_WINDOW_S
-from multicast_harness._internal.diagnosis.incidents.tracker import (
-    HOST_RESET,
-    REFORMATION_WINDOW_S,
-)
-from multicast_harness._internal.diagnosis.incidents.types import (
-    Incident,
-    LinkOutage,
-    Scope,
-    Timeline,
-)
-from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.event_kinds import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.incidents.scope import is_deliberate_fencing, pause_duration_s
+from _mcast_site.diagnosis.incidents.timeline import FLAP_WINDOW_S
+from _mcast_site.diagnosis.incidents.tracker import HOST_RESET, REFORMATION_WINDOW_S
+from _mcast_site.diagnosis.incidents.types import Incident, LinkOutage, Scope, Timeline
+from _mcast_site.diagnosis.rule_types import Find
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.event_kinds import (
     NO_OWN_NODE,
     NO_USABLE_NODE,
     OTHER_CONFIG_VERSION,
     UNRESOLVED_ADDRESS,
 )
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.text import (
-    format_duration,
-    name_node,
-    name_nodes,
-)
-from multicast_harness._internal.facts.traffic import RunningDaemons
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.text import format_duration, name_node, name_nodes
+from _mcast_site.facts.traffic import RunningDaemons
 from ..hosts.host_paths import ring_paths
 
 Findings = Iterator[RuleFinding | None]

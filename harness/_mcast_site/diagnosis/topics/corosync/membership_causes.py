@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis import persistence
-from multicast_harness._internal.diagnosis.cause_types import (
-    LINK_AFTER_RESTART,
-    KnownCause,
-    Level,
-    Provided,
-)
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.diagnosis import persistence
+from _mcast_site.diagnosis.cause_types import LINK_AFTER_RESTART, KnownCause, Level, Provided
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
 from ..hosts import log_host_findings as host_logs
 from ..multicast import host_findings as hosts
 from ..multicast import probe_findings as probes

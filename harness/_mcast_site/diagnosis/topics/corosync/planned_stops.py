@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.incidents.current_state import has_departures, latest_status
-from multicast_harness._internal.diagnosis.incidents.types import Incident
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.hosts import CorosyncSettings, QuorumDevice
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.incidents.current_state import has_departures, latest_status
+from _mcast_site.diagnosis.incidents.types import Incident
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.hosts import CorosyncSettings, QuorumDevice
+from _mcast_site.facts.names import join_names
 
 _TIE_BREAKERS = ("quorum.two_node", "quorum.auto_tie_breaker")
 

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts.traffic import (
-    CorosyncVersion,
-    RejectedSetting,
-)
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts.traffic import CorosyncVersion, RejectedSetting
 
 
 def find_rejected_settings(case: FactIndex) -> Iterator[Graded]:

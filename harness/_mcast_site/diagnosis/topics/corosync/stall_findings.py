@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import make_finding
-from multicast_harness._internal.facts.event_kinds import CPG_BLOCKED, EventKind
-from multicast_harness._internal.facts.text import name_node, name_nodes
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import make_finding
+from _mcast_site.facts.event_kinds import CPG_BLOCKED, EventKind
+from _mcast_site.facts.text import name_node, name_nodes
 from .log_findings import Findings, cite, describe
 
 

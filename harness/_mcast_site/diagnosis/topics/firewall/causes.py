@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
+from _mcast_site.diagnosis.cause_types import KnownCause
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
 from ..corosync import cluster_findings as clusters
 from ..hosts import fragment_findings as fragments
 from ..multicast import host_findings as hosts

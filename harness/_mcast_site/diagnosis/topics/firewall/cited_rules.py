@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from multicast_harness._internal.diagnosis.cause_types import Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.ranking import cited_facts
-from multicast_harness._internal.facts.firewall import FRONT_ENDS, FirewallRules
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.net.protocols.firewall.rules import Chain, FirewallRule, RuleAction
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.net.protocols.firewall.rules import Chain, FirewallRule, RuleAction
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
+from _mcast_site.diagnosis.cause_types import Cause
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.ranking import cited_facts
+from _mcast_site.facts.firewall import FRONT_ENDS, FirewallRules
+from _mcast_site.facts.names import join_names
 
 
 class CitedRule(NamedTuple):

@@ -10,18 +10,18 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.facts import Family, Filtered, HostFilter
-from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, simple_conditions
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule, RuleAction
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.site.openings import (
+from _mcast.net.protocols.firewall.conditions import Field, simple_conditions
+from _mcast.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.packet import ICMPV6
+from _mcast.net.protocols.firewall.rules import FirewallRule, RuleAction
+from _mcast.secrets import redact
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.facts import Family, Filtered, HostFilter
+from _mcast_site.facts.firewall import FirewallRules, FirewallZone
+from _mcast_site.facts.names import join_names
+from _mcast_site.model.firewall import Table
+from _mcast_site.model.openings import (
     ADDRESS_RESOLUTION,
     ALL_GROUPS,
     FRONT_END_PROGRAMS,

@@ -9,32 +9,21 @@ from dataclasses import replace
 from functools import partial
 from itertools import pairwise
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_location import network_of
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.flow_inference import application_ports
-from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.facts import (
-    Family,
-    Filtered,
-    HostAddress,
-    InterfaceMtu,
-    KernelSetting,
-    Totem,
-)
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import UdpSocket
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.traffic import COROSYNC_PORT, QNETD_PORT
-from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ConntrackState,
-    Direction,
-    is_established,
-)
+from _mcast.net.protocols.firewall.outcomes import Extent
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, is_established
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.cluster_location import network_of
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.flow_inference import application_ports
+from _mcast_site.diagnosis.rule_types import Find
+from _mcast_site.facts import Family, Filtered, HostAddress, InterfaceMtu, KernelSetting, Totem
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import UdpSocket
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.traffic import COROSYNC_PORT, QNETD_PORT
 from ..hosts.host_paths import ConnectionHealth, cluster_paths
 from ..hosts.host_state import host_states
 from ..vrrp.state import has_one_master

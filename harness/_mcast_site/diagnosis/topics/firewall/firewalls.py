@@ -12,9 +12,11 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 from itertools import product
 
-from multicast_harness._internal.diagnosis.cluster_location import network_of
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import (
+from _mcast.net.protocols.firewall.outcomes import Extent, TooManyRulesError
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast_site.diagnosis.cluster_location import network_of
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import (
     Family,
     Filtered,
     HostAddress,
@@ -24,11 +26,9 @@ from multicast_harness._internal.facts import (
     QuerierSeen,
     Snooping,
 )
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.net.protocols.firewall.outcomes import Extent, TooManyRulesError
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.site.flows import FlowOrigin
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.model.flows import FlowOrigin
 from ..hosts.endpoints import flow_endpoints
 from .flows import DEFAULT_FLOWS, HostFlow, cluster_interfaces
 from .host_firewall import MAX_CANDIDATES, Drop, host_firewalls

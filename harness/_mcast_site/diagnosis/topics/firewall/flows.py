@@ -7,22 +7,13 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.diagnosis.cluster_location import (
-    cluster_host_addresses,
-    network_of,
-)
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import (
-    ClusterLink,
-    Family,
-    Filtered,
-    HostAddress,
-    HostFilter,
-)
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.traffic import COROSYNC_PORT, ConfiguredLink
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState
-from multicast_harness._internal.site.hosts import is_for_guests
+from _mcast.net.protocols.firewall.packet import ConntrackState
+from _mcast_site.diagnosis.cluster_location import cluster_host_addresses, network_of
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import ClusterLink, Family, Filtered, HostAddress, HostFilter
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.traffic import COROSYNC_PORT, ConfiguredLink
+from _mcast_site.model.hosts import is_for_guests
 from ..hosts.endpoints import Endpoint, flow_endpoints
 
 EPHEMERAL_PORT = 49152

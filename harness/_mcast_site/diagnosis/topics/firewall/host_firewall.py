@@ -5,26 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from ipaddress import (
-    IPv4Address,
-    IPv4Network,
-    IPv6Address,
-    IPv6Network,
-    ip_address,
-    summarize_address_range,
-)
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, summarize_address_range
 from itertools import product
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import Origin
-from multicast_harness._internal.facts.firewall import (
-    FRONT_ENDS,
-    AddressSet,
-    FirewallRules,
-)
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.outcomes import (
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.outcomes import (
     LARGE_SIZE,
     ChainResult,
     Extent,
@@ -39,12 +25,15 @@ from multicast_harness._internal.net.protocols.firewall.outcomes import (
     packet_drops,
     source_translation,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import modified_fields
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.firewall import PORT_FIELDS, Table, tested_ranges
+from _mcast.net.protocols.firewall.packet import UDP, Direction, Packet
+from _mcast.net.protocols.firewall.rules import modified_fields
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.net.wire.membership import Address
+from _mcast.secrets import redact
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import Origin
+from _mcast_site.facts.firewall import FRONT_ENDS, AddressSet, FirewallRules
+from _mcast_site.model.firewall import PORT_FIELDS, Table, tested_ranges
 from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 
 _Network = IPv4Network | IPv6Network

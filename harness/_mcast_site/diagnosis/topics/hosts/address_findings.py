@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface, ip_network
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded, by_health, shell
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import ClusterLink, Fact, Totem
-from multicast_harness._internal.facts.hosts import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded, by_health, shell
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import ClusterLink, Fact, Totem
+from _mcast_site.facts.hosts import (
     ConfiguredInterface,
     CorosyncSettings,
     GroupUnroutable,
@@ -22,7 +22,7 @@ from multicast_harness._internal.facts.hosts import (
     RouteTable,
     RoutingRule,
 )
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.facts.names import join_names
 from .configured_state import missing_adapters
 from .host_paths import (
     ClusterPath,

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import (
-    KnownCause,
-    Provided,
-)
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.facts.event_kinds import EventKind
+from _mcast_site.diagnosis.cause_types import KnownCause, Provided
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.facts.event_kinds import EventKind
 from ..corosync import consistency_findings as consistency
 from ..corosync import log_findings as logs
 from ..multicast import flow_findings as flows

@@ -8,15 +8,15 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Check, Graded, by_health, shell
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import UNKNOWN_BOND_MODE, ConfiguredInterface, Interface
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Check, Graded, by_health, shell
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import Fact
+from _mcast_site.facts.hosts import UNKNOWN_BOND_MODE, ConfiguredInterface, Interface
+from _mcast_site.facts.names import join_names
+from _mcast_site.model.vlan_ranges import format_ranges
 from .host_paths import cluster_paths
 from .host_state import HostFacts, host_states
 from .identities import renamed_adapters, unused_adapters

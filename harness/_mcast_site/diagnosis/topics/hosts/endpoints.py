@@ -7,19 +7,15 @@ from dataclasses import dataclass
 from functools import cached_property
 from ipaddress import ip_address, ip_network
 
-from multicast_harness._internal.diagnosis.cluster_location import network_of
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.flows import (
-    EmptyCapture,
-    MembershipList,
-    MulticastRoute,
-)
-from multicast_harness._internal.facts.host_multicast import GroupCaptured
-from multicast_harness._internal.facts.hosts import RouteTable, UdpSocket
-from multicast_harness._internal.site.flows import Flow, FlowOrigin
+from _mcast_site.diagnosis.cluster_location import network_of
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.flows import EmptyCapture, MembershipList, MulticastRoute
+from _mcast_site.facts.host_multicast import GroupCaptured
+from _mcast_site.facts.hosts import RouteTable, UdpSocket
+from _mcast_site.model.flows import Flow, FlowOrigin
 from .host_state import HostFacts, host_states
 
 _HOST_FACTS = (

@@ -7,14 +7,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address, ip_network
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
-from multicast_harness._internal.diagnosis.rule_types import Find, Weight
-from multicast_harness._internal.facts import HostAddress, HostFilter
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.hosts import RouteLookup
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded, shell
+from _mcast_site.diagnosis.rule_types import Find, Weight
+from _mcast_site.facts import HostAddress, HostFilter
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.hosts import RouteLookup
 from .host_paths import has_known_path
 from .host_state import host_states
 

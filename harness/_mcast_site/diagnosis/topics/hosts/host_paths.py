@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_location import Address
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import awaits_new_ring
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, HostAddress
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.hosts import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.cluster_location import Address
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.current_state import awaits_new_ring
+from _mcast_site.facts import ClusterLink, ClusterSeen, HostAddress
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.hosts import (
     CorosyncUnreachable,
     Interface,
     KnetLink,
@@ -21,7 +21,7 @@ from multicast_harness._internal.facts.hosts import (
     ServiceState,
     UdpSocket,
 )
-from multicast_harness._internal.facts.traffic import ConfiguredNode
+from _mcast_site.facts.traffic import ConfiguredNode
 from .host_state import HostFacts, Prefix, host_states
 
 

@@ -8,11 +8,12 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 from typing import TypeVar
 
-from multicast_harness._internal.diagnosis.cluster_location import Address
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import Fact, HostAddress, KernelSetting
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.hosts import (
+from _mcast.config.etc_hosts import effective_entries
+from _mcast_site.diagnosis.cluster_location import Address
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import Fact, HostAddress, KernelSetting
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.hosts import (
     Bond,
     BridgePort,
     BridgeVlans,
@@ -23,9 +24,8 @@ from multicast_harness._internal.facts.hosts import (
     RouteTable,
     RoutingRule,
 )
-from multicast_harness._internal.facts.traffic import NameAddress
-from multicast_harness._internal.site.etc_hosts import effective_entries
-from multicast_harness._internal.site.hosts import HostNetwork
+from _mcast_site.facts.traffic import NameAddress
+from _mcast_site.model.hosts import HostNetwork
 
 _F = TypeVar("_F")
 Prefix = IPv4Interface | IPv6Interface

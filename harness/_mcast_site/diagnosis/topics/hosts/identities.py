@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import ConfiguredInterface, Interface, Neighbour
-from multicast_harness._internal.facts.identities import AdapterNamed, LearnedAddress, SwitchMacEntry
-from multicast_harness._internal.site.hosts import is_for_guests
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import Fact
+from _mcast_site.facts.hosts import ConfiguredInterface, Interface, Neighbour
+from _mcast_site.facts.identities import AdapterNamed, LearnedAddress, SwitchMacEntry
+from _mcast_site.model.hosts import is_for_guests
 from .host_state import HostFacts, host_states
 
 _LOCATION = re.compile(r"(?P<location>en(?:P\d+)?(?:o\d+|(?:p\d+)?s\d+(?:f[1-9]\d*)?))(?:f0)?(?:np\d+)?")

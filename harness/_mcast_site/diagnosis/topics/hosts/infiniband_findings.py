@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.facts import HostAddress, InterfaceMtu, TotemSettings
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.site.infiniband import (
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.facts import HostAddress, InterfaceMtu, TotemSettings
+from _mcast_site.facts.names import join_names
+from _mcast_site.model.infiniband import (
     MAX_MULTICAST_MTU,
     MULTICAST_LIMIT,
     USUAL_MULTICAST_MTU,

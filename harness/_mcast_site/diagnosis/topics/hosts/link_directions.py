@@ -13,12 +13,9 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import NamedTuple
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    collection_time,
-    is_stalled_now,
-)
-from multicast_harness._internal.facts.hosts import KnetLink
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.current_state import collection_time, is_stalled_now
+from _mcast_site.facts.hosts import KnetLink
 from .host_state import host_states
 from .quality_findings import lost_pongs, numeric_setting, token_timeout_s
 

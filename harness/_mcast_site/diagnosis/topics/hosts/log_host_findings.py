@@ -6,25 +6,19 @@ import shlex
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
-from multicast_harness._internal.diagnosis.incidents.alarms import subject_of
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    ends_with_shutdown,
-    is_whole_now,
-)
-from multicast_harness._internal.diagnosis.incidents.scope import is_deliberate_fencing
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
-from multicast_harness._internal.diagnosis.rule_types import Find, Weight
-from multicast_harness._internal.facts import ClusterSeen
-from multicast_harness._internal.facts.canonical import is_loopback
-from multicast_harness._internal.facts.event_kinds import (
-    HOST_EVENTS,
-    NO_USABLE_NODE,
-)
-from multicast_harness._internal.facts.logs import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.graded_findings import Graded, shell
+from _mcast_site.diagnosis.incidents.alarms import subject_of
+from _mcast_site.diagnosis.incidents.current_state import ends_with_shutdown, is_whole_now
+from _mcast_site.diagnosis.incidents.scope import is_deliberate_fencing
+from _mcast_site.diagnosis.incidents.types import Incident, Scope
+from _mcast_site.diagnosis.rule_types import Find, Weight
+from _mcast_site.facts import ClusterSeen
+from _mcast_site.facts.canonical import is_loopback
+from _mcast_site.facts.event_kinds import HOST_EVENTS, NO_USABLE_NODE
+from _mcast_site.facts.logs import (
     EventKind,
     LogEvent,
     SuspendedCorosync,
@@ -32,8 +26,8 @@ from multicast_harness._internal.facts.logs import (
     VrrpSoleSender,
     classify_event,
 )
-from multicast_harness._internal.facts.text import name_node, name_nodes
-from multicast_harness._internal.facts.traffic import NameAddress
+from _mcast_site.facts.text import name_node, name_nodes
+from _mcast_site.facts.traffic import NameAddress
 from ..corosync.log_findings import (
     Findings,
     cite,

@@ -6,19 +6,14 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded, by_health, shell
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import (
-    Bond,
-    BridgeVlans,
-    Interface,
-    LinkMode,
-)
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded, by_health, shell
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import Fact
+from _mcast_site.facts.hosts import Bond, BridgeVlans, Interface, LinkMode
+from _mcast_site.facts.names import join_names
 from .host_paths import ClusterPath, ConnectionHealth, cluster_paths, ring_paths
 from .host_state import HostFacts, host_states
 

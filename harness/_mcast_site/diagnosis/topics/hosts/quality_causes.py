@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis import refutations
-from multicast_harness._internal.diagnosis.cause_types import (
-    KnownCause,
-    Level,
-    Provided,
-)
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.facts.event_kinds import EventKind
+from _mcast_site.diagnosis import refutations
+from _mcast_site.diagnosis.cause_types import KnownCause, Level, Provided
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.facts.event_kinds import EventKind
 from ..corosync import cluster_findings as clusters
 from ..corosync import consistency_findings as consistency
 from ..corosync import log_findings as logs

@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
-from multicast_harness._internal.diagnosis.incidents.types import LinkOutage
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import ClusterSeen, Fact, Pinged, TotemSettings
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.hosts import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.graded_findings import Graded, shell
+from _mcast_site.diagnosis.incidents.types import LinkOutage
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import ClusterSeen, Fact, Pinged, TotemSettings
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.hosts import (
     BacklogCounters,
     ConfiguredInterface,
     CorosyncSettings,
@@ -29,11 +29,8 @@ from multicast_harness._internal.facts.hosts import (
     UdpCounters,
     UdpSocket,
 )
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.traffic import (
-    COROSYNC_PORT,
-    MAX_KNET_OVERHEAD,
-)
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.traffic import COROSYNC_PORT, MAX_KNET_OVERHEAD
 from ..corosync.log_findings import cite, events_of, find_flapping_carriers
 from .host_paths import ClusterPath, cluster_paths, ring_paths
 from .host_state import HostFacts, host_states

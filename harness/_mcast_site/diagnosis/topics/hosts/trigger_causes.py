@@ -8,31 +8,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite, KnownCause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import shell
-from multicast_harness._internal.diagnosis.incidents.context import onset_time
-from multicast_harness._internal.diagnosis.incidents.querier_absence import find_querier_absence
-from multicast_harness._internal.diagnosis.incidents.reboots import (
-    find_vote_shortage,
-    is_quorum_server,
-)
-from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
-from multicast_harness._internal.diagnosis.incidents.types import Incident
-from multicast_harness._internal.diagnosis.rule_types import (
-    DiagnosisRule,
-    Find,
-    Weight,
-    define,
-    rule,
-)
-from multicast_harness._internal.facts.event_kinds import (
-    DHCP_FAILED,
-    NETWORKING_OFF,
-)
-from multicast_harness._internal.facts.text import format_duration, name_nodes
-from multicast_harness._internal.facts.triggers import Fit, Trigger, TriggerKind
+from _mcast_site.diagnosis.cause_types import FaultSite, KnownCause
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import shell
+from _mcast_site.diagnosis.incidents.context import onset_time
+from _mcast_site.diagnosis.incidents.querier_absence import find_querier_absence
+from _mcast_site.diagnosis.incidents.reboots import find_vote_shortage, is_quorum_server
+from _mcast_site.diagnosis.incidents.triggers import find_triggers
+from _mcast_site.diagnosis.incidents.types import Incident
+from _mcast_site.diagnosis.rule_types import DiagnosisRule, Find, Weight, define, rule
+from _mcast_site.facts.event_kinds import DHCP_FAILED, NETWORKING_OFF
+from _mcast_site.facts.text import format_duration, name_nodes
+from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
 from ..corosync.log_findings import site_of, when
 
 _REACTIONS = (

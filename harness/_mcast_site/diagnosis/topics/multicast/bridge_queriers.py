@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cluster_location import cluster_host_addresses
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import Snooping
-from multicast_harness._internal.facts.snooping import FailedQuerierHook
+from _mcast_site.diagnosis.cluster_location import cluster_host_addresses
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import Snooping
+from _mcast_site.facts.snooping import FailedQuerierHook
 from ..hosts.host_paths import ring_paths
 
 

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import (
-    KnownCause,
-    Provided,
-)
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.diagnosis.cause_types import KnownCause, Provided
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
 from ..corosync import cluster_findings as clusters
 from ..corosync import corosync_findings as corosync
 from ..corosync import log_findings as logs

@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex, ProbePair
-from multicast_harness._internal.diagnosis.findings import (
+from _mcast_site.diagnosis.fact_index import FactIndex, ProbePair
+from _mcast_site.diagnosis.findings import (
     RuleFinding,
     facts_of_pairs,
     format_path,
     format_transition_time,
     make_finding,
 )
-from multicast_harness._internal.facts import Fact, Family, GroupJoined, Pinged
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.patterns import (
-    EXPIRY_RANGE_S,
-    NEGLIGIBLE_LOSS,
-    LossShape,
-)
-from multicast_harness._internal.facts.traffic import QueriesUnanswered
+from _mcast_site.facts import Fact, Family, GroupJoined, Pinged
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.patterns import EXPIRY_RANGE_S, NEGLIGIBLE_LOSS, LossShape
+from _mcast_site.facts.traffic import QueriesUnanswered
 from ..corosync.cluster_findings import find_isolated_nodes
 from ..corosync.log_findings import cite, events_of
 from .host_findings import find_corosync_retransmits

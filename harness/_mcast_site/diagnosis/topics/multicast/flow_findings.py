@@ -6,24 +6,19 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.flow_inference import (
-    LINK_LOCAL,
-    WILDCARDS,
-    application_ports,
-    is_group,
-)
-from multicast_harness._internal.diagnosis.graded_findings import Check, Graded, shell
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Fact, GroupJoined, HostAddress
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.flows import MembershipList, MulticastRoute
-from multicast_harness._internal.facts.hosts import RouteLookup, UdpSocket
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site.flows import FlowOrigin
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.flow_inference import LINK_LOCAL, WILDCARDS, application_ports, is_group
+from _mcast_site.diagnosis.graded_findings import Check, Graded, shell
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import Fact, GroupJoined, HostAddress
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.flows import MembershipList, MulticastRoute
+from _mcast_site.facts.hosts import RouteLookup, UdpSocket
+from _mcast_site.facts.names import join_names
+from _mcast_site.model.flows import FlowOrigin
 from ..firewall.host_firewall import host_firewalls
 from ..hosts.endpoints import Endpoint, flow_endpoints
 

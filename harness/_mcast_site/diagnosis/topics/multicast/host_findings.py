@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.facts import (
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.facts import (
     ClusterLink,
     ClusterSeen,
     Fact,
@@ -29,9 +30,8 @@ from multicast_harness._internal.facts import (
     TotemSettings,
     TunnelGroup,
 )
-from multicast_harness._internal.facts.canonical import is_loopback
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
+from _mcast_site.facts.canonical import is_loopback
+from _mcast_site.facts.names import join_names
 from ..firewall.firewall_advice import with_advice
 from ..firewall.firewalls import drops_cluster_traffic, host_filters, is_superseded
 from ..firewall.flows import cluster_interfaces

@@ -8,17 +8,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex, ProbePair, is_high_rate
-from multicast_harness._internal.diagnosis.findings import (
+from _mcast.net.addresses import try_parse
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast_site.diagnosis.fact_index import FactIndex, ProbePair, is_high_rate
+from _mcast_site.diagnosis.findings import (
     RuleFinding,
     facts_of_pairs,
     format_path,
     format_transition_time,
     make_finding,
 )
-from multicast_harness._internal.facts import NothingHeard, ProbeFigures
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.patterns import (
+from _mcast_site.facts import NothingHeard, ProbeFigures
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.patterns import (
     DOMINANT_LOSS_RATIO,
     EXPIRY_RANGE_S,
     MEMBERSHIP_S,
@@ -26,8 +28,6 @@ from multicast_harness._internal.facts.patterns import (
     NEGLIGIBLE_LOSS,
     LossShape,
 )
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 
 _SSM = IPv4Network("232.0.0.0/8")
 _LOCAL = IPv4Network("224.0.0.0/24")

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.diagnosis.cause_types import KnownCause
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
 from ..corosync import cluster_findings as clusters
 from ..ports import port_findings as ports
 from ..simulation import predicted

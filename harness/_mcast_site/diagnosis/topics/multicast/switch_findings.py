@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
-from multicast_harness._internal.diagnosis.fact_index import FactIndex, is_unspecified_address
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.incidents.current_state import starved_nodes
-from multicast_harness._internal.facts import (
+from _mcast_site.diagnosis.cluster_ports import ClusterPorts
+from _mcast_site.diagnosis.fact_index import FactIndex, is_unspecified_address
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.incidents.current_state import starved_nodes
+from _mcast_site.facts import (
     GroupFlooded,
     GroupReported,
     InterfaceMtu,
@@ -19,8 +19,8 @@ from multicast_harness._internal.facts import (
     TableOverflow,
     TrunkLacks,
 )
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.snooping import in_vlan
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.snooping import in_vlan
 from ..hosts.host_paths import cluster_paths, has_known_path
 from .bridge_queriers import failed_ring_hooks, queries_cluster
 from .probe_findings import is_link_local_alias

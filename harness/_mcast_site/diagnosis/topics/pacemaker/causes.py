@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.facts.pacemaker import PacemakerState
+from _mcast_site.diagnosis.cause_types import KnownCause, Level
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.facts.pacemaker import PacemakerState
 from . import fencing_findings
 from . import resource_findings as resources
 

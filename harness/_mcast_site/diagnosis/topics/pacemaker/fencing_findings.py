@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.graded_findings import shell
-from multicast_harness._internal.diagnosis.incidents.scope import explained_fencing, race_winners
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
-from multicast_harness._internal.facts.event_kinds import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.graded_findings import shell
+from _mcast_site.diagnosis.incidents.scope import explained_fencing, race_winners
+from _mcast_site.diagnosis.incidents.tracker import HOST_RESET
+from _mcast_site.diagnosis.incidents.types import Incident, Scope
+from _mcast_site.facts.event_kinds import (
     FENCED_ON_REQUEST,
     FENCING_FAILED,
     QDEVICE_DISTRUSTED,
     SURVIVED_FENCING,
 )
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.text import name_node, name_nodes
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.text import name_node, name_nodes
 from ..corosync.log_findings import Findings, describe, events_of, site_of, when
 
 

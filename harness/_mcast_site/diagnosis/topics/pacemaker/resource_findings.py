@@ -4,23 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnosis.cause_types import Cause, FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.incidents.current_state import latest_status
-from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.facts.event_kinds import (
-    SURVIVED_FENCING,
-    EventKind,
-)
-from multicast_harness._internal.facts.hosts import ServiceState
-from multicast_harness._internal.facts.logs import LogEvent, classify_event
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.pacemaker import (
-    PacemakerProblem,
-    PacemakerState,
-)
-from multicast_harness._internal.facts.text import name_nodes
+from _mcast_site.diagnosis.cause_types import Cause, FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.incidents.current_state import latest_status
+from _mcast_site.diagnosis.rule_types import Find
+from _mcast_site.facts.event_kinds import SURVIVED_FENCING, EventKind
+from _mcast_site.facts.hosts import ServiceState
+from _mcast_site.facts.logs import LogEvent, classify_event
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.pacemaker import PacemakerProblem, PacemakerState
+from _mcast_site.facts.text import name_nodes
 from ..corosync.log_findings import describe
 from ..hosts.host_paths import stopped_hosts
 

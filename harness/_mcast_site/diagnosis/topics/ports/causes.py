@@ -4,15 +4,10 @@ from __future__ import annotations
 
 from functools import partial
 
-from multicast_harness._internal.diagnosis.cause_types import (
-    LINK_AFTER_RESTART,
-    KnownCause,
-    Level,
-    Provided,
-)
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.facts.event_kinds import EventKind
+from _mcast_site.diagnosis.cause_types import LINK_AFTER_RESTART, KnownCause, Level, Provided
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.facts.event_kinds import EventKind
 from ..firewall.flows import Purpose
 from ..hosts import log_host_findings as host_logs
 from ..hosts import path_findings as paths

@@ -8,19 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    UsedPort,
-    switch_evidence,
-)
-from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.switch_state import PortCounters
-from multicast_harness._internal.facts.triggers import Fit, TriggerKind
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.incidents.switch_evidence import SwitchEvidence, UsedPort, switch_evidence
+from _mcast_site.diagnosis.incidents.triggers import find_triggers
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.switch_state import PortCounters
+from _mcast_site.facts.triggers import Fit, TriggerKind
 from ..hosts.quality_findings import counter_weight
 from .status_findings import has_carrier
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import shell
-from multicast_harness._internal.facts.hosts import KnetLink
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.cluster_ports import ClusterPorts
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import shell
+from _mcast_site.facts.hosts import KnetLink
+from _mcast_site.facts.names import join_names
 from ..hosts.host_paths import ring_paths
 from ..hosts.link_directions import Delivery, LinkDirection, link_directions
 

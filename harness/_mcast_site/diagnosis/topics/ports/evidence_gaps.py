@@ -5,22 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import onset_time
-from multicast_harness._internal.diagnosis.incidents.switch_clock import NEAR_S, TOLERANCE_S
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    switch_evidence,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import switch_views
-from multicast_harness._internal.diagnosis.incidents.types import Incident
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.switch_state import (
-    PortState,
-    SwitchEvent,
-    SwitchEventKind,
-)
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.incidents.context import onset_time
+from _mcast_site.diagnosis.incidents.switch_clock import NEAR_S, TOLERANCE_S
+from _mcast_site.diagnosis.incidents.switch_evidence import SwitchEvidence, switch_evidence
+from _mcast_site.diagnosis.incidents.switch_triggers import switch_views
+from _mcast_site.diagnosis.incidents.types import Incident
+from _mcast_site.facts import Fact
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.switch_state import PortState, SwitchEvent, SwitchEventKind
 from ..hosts.quality_findings import counter_weight
 from .status_findings import FailedPort, failed_ports, has_carrier
 

@@ -5,19 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.advice import is_provided
-from multicast_harness._internal.diagnosis.cause_types import (
-    LINK_AFTER_RESTART,
-    FaultSite,
-    Provided,
-)
-from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.incidents.context import onset_time
-from multicast_harness._internal.diagnosis.incidents.querier_absence import find_querier_absence
-from multicast_harness._internal.diagnosis.incidents.switch_clock import (
+from _mcast_site.diagnosis.advice import is_provided
+from _mcast_site.diagnosis.cause_types import LINK_AFTER_RESTART, FaultSite, Provided
+from _mcast_site.diagnosis.cluster_ports import ClusterPorts
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.incidents.context import onset_time
+from _mcast_site.diagnosis.incidents.querier_absence import find_querier_absence
+from _mcast_site.diagnosis.incidents.switch_clock import (
     DETECTION_S,
     NEAR_S,
     TOLERANCE_S,
@@ -25,25 +21,17 @@ from multicast_harness._internal.diagnosis.incidents.switch_clock import (
     collection_time,
     fits_restart,
 )
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    UsedPort,
-    switch_evidence,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import (
-    PortOutage,
-    ran_throughout,
-    switch_views,
-)
-from multicast_harness._internal.diagnosis.incidents.types import Incident
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.event_kinds import FENCING_EVENTS
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.switch_state import PortState, SwitchEvent
-from multicast_harness._internal.facts.text import format_duration
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import port_tree, trunk_trees
+from _mcast_site.diagnosis.incidents.switch_evidence import SwitchEvidence, UsedPort, switch_evidence
+from _mcast_site.diagnosis.incidents.switch_triggers import PortOutage, ran_throughout, switch_views
+from _mcast_site.diagnosis.incidents.types import Incident
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import Fact
+from _mcast_site.facts.event_kinds import FENCING_EVENTS
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.switch_state import PortState, SwitchEvent
+from _mcast_site.facts.text import format_duration
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.port_trees import port_tree, trunk_trees
 from ..hosts import log_host_findings as host_logs
 
 

@@ -9,11 +9,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_ports import Attachment, ClusterPorts, may_carry, untagged
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.facts import (
+from _mcast.config.link_rules import VlanMembership, is_lacp_mismatch, is_native_mismatch
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.cluster_ports import Attachment, ClusterPorts, may_carry, untagged
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.facts import (
     Family,
     PortProblem,
     PortRestriction,
@@ -23,14 +24,13 @@ from multicast_harness._internal.facts import (
     TotemSettings,
     TrunkLacks,
 )
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.patterns import EXPIRY_RANGE_S
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.link_rules import VlanMembership, is_lacp_mismatch, is_native_mismatch
-from multicast_harness._internal.site.names import match_port_name
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan, vlan_set
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.patterns import EXPIRY_RANGE_S
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.names import match_port_name
+from _mcast_site.model.port_index import member_vlans, untagged_vlan, vlan_set
 from ..multicast.switch_findings import find_vlan_missing_from_trunk
 from .restrictions import port_problems, vlan_list
 

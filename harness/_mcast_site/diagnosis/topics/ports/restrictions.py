@@ -7,23 +7,16 @@ from dataclasses import replace
 from functools import lru_cache
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.facts import (
-    DescribedPort,
-    DescribedPorts,
-    Fact,
-    PortProblem,
-    PortRestriction,
-    TrunkLacks,
-)
-from multicast_harness._internal.facts.ports import PortTable
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.access_lists import MULTICAST, denied_groups, denies
-from multicast_harness._internal.site.acl_conditions import address_range
-from multicast_harness._internal.site.devices import AclEntry, Device, Port
-from multicast_harness._internal.site.port_flags import enabled_flags
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan
+from _mcast.config.acl_conditions import address_range
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from _mcast.secrets import redact
+from _mcast_site.facts import DescribedPort, DescribedPorts, Fact, PortProblem, PortRestriction, TrunkLacks
+from _mcast_site.facts.ports import PortTable
+from _mcast_site.model.access_lists import MULTICAST, denied_groups, denies
+from _mcast_site.model.devices import AclEntry, Device, Port
+from _mcast_site.model.port_flags import enabled_flags
+from _mcast_site.model.port_index import PortIndex, member_vlans, untagged_vlan
 
 _NO_HOSTS = frozenset({"trunk", "routed", "member"})
 _ALL_HOSTS, _IGMPV3_ROUTERS = IPv4Network("224.0.0.1/32"), IPv4Network("224.0.0.22/32")

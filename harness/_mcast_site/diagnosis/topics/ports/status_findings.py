@@ -6,26 +6,21 @@ import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.incidents.current_state import is_whole_now
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.incidents.current_state import is_whole_now
+from _mcast_site.diagnosis.incidents.switch_evidence import (
     SwitchEvidence,
     UsedPort,
     is_same_port,
     switch_evidence,
 )
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import switch_views
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
-from multicast_harness._internal.facts.switch_state import (
-    PortState,
-    PortStatus,
-    SwitchEvent,
-    SwitchEventKind,
-)
+from _mcast_site.diagnosis.incidents.switch_triggers import switch_views
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts.disable_reasons import DISABLE_REASONS
+from _mcast_site.facts.switch_state import PortState, PortStatus, SwitchEvent, SwitchEventKind
 from ..hosts.host_paths import ConnectionHealth
 
 Report = PortStatus | SwitchEvent

@@ -7,22 +7,17 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from itertools import dropwhile
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_ports import (
-    Attachment,
-    ClusterPorts,
-    may_carry,
-    untagged,
-)
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
-from multicast_harness._internal.site.access_lists import PacketSet, deciding_entries
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.link_rules import UNTAGGED
-from multicast_harness._internal.site.port_index import member_vlans
+from _mcast.config.link_rules import UNTAGGED
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.cluster_ports import Attachment, ClusterPorts, may_carry, untagged
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.rule_types import Find
+from _mcast_site.model.access_lists import PacketSet, deciding_entries
+from _mcast_site.model.devices import Port
+from _mcast_site.model.port_index import member_vlans
 from ..firewall.flows import HostFlow, Purpose, host_flows
 from ..hosts.quality_findings import netmtu
 from .port_findings import membership

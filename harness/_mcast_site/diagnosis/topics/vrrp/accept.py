@@ -9,16 +9,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Pinged
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.traffic import VrrpNoAccept
-from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
+from _mcast.net.protocols.firewall.outcomes import Extent
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts import Pinged
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.traffic import VrrpNoAccept
 from ..firewall.flows import HostFlow, Purpose
 from ..firewall.host_firewall import Drop, host_firewalls
 from .state import VirtualAddresses

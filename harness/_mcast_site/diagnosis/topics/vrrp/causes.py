@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
-from multicast_harness._internal.diagnosis.graded_findings import graded
-from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.diagnosis.cause_types import KnownCause, Level
+from _mcast_site.diagnosis.graded_findings import graded
+from _mcast_site.diagnosis.rule_types import Weight, define, rule
 from ..hosts import log_host_findings as host_logs
 from . import accept as vrrp_accept
 from . import errors as vrrp_errors

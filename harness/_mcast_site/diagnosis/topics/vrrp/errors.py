@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts.event_kinds import EventKind, VrrpError
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.text import name_nodes
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.incidents.types import Timeline
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts.event_kinds import EventKind, VrrpError
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.text import name_nodes
 from ..corosync.log_findings import describe
 from .outages import DAY_S, Outage, find_outages, harmless_places, is_recent, recent_events
 

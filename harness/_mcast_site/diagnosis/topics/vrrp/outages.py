@@ -5,15 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.facts.event_kinds import (
-    VRRP_EVENTS,
-    VRRP_LOSSES,
-    EventKind,
-    VrrpError,
-)
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.observation import Place
+from _mcast_site.diagnosis.incidents.types import Timeline
+from _mcast_site.facts.event_kinds import VRRP_EVENTS, VRRP_LOSSES, EventKind, VrrpError
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.observation import Place
 
 DAY_S = 86400.0
 _RECENT_S = 600.0

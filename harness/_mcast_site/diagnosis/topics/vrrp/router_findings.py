@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.facts.hosts import ServiceState
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.text import name_nodes
-from multicast_harness._internal.facts.traffic import VrrpInUse
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.facts.hosts import ServiceState
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.text import name_nodes
+from _mcast_site.facts.traffic import VrrpInUse
 from ..corosync.log_findings import Findings, describe
 from .outages import DAY_S, recent_events
 from .state import VirtualAddresses, final_roles

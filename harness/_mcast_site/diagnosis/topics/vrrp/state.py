@@ -6,14 +6,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface, ip_network
 
-from multicast_harness._internal.diagnosis.cluster_location import Address
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.hosts import ServiceState
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.traffic import RunningDaemons, VrrpInUse
-from multicast_harness._internal.net.addresses import try_parse
+from _mcast.net.addresses import try_parse
+from _mcast_site.diagnosis.cluster_location import Address
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.hosts import ServiceState
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.traffic import RunningDaemons, VrrpInUse
 from ..hosts.host_state import Prefix, host_states
 
 _ROLES = frozenset({EventKind.VRRP_MASTER, EventKind.VRRP_BACKUP, EventKind.VRRP_FAULT})

@@ -4,18 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts.event_kinds import (
-    VRRP_EVENTS,
-    VRRP_LOSSES,
-    EventKind,
-)
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.text import format_duration
+from _mcast_site.diagnosis.cause_types import FaultSite
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.graded_findings import Graded
+from _mcast_site.diagnosis.rule_types import Weight
+from _mcast_site.facts.event_kinds import VRRP_EVENTS, VRRP_LOSSES, EventKind
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.text import format_duration
 from ..corosync.log_findings import Findings, describe
 from .outages import DAY_S, recent_events, router_of
 

@@ -12,7 +12,7 @@ from contextlib import suppress
 from functools import lru_cache
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from .line_coverage import Clause, LineCoverage, LineStatus
 from .line_rules import AUTHENTICATION_SERVERS, BUILT_IN, DEFINITION, REFERENCE, Impact, Rule
 from .notes import CodedNote, NoteCode

@@ -11,8 +11,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.ingest.outputs.base.text import Line
 from .line_rules import Impact
 from .notes import CodedNote, Note, NoteCode
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import AssumptionTopic
+from _mcast.assumptions import AssumptionTopic
 
 
 class Impact(Enum):

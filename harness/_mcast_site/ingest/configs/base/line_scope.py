@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Device, vlan_subject
-from multicast_harness._internal.site.names import find_port
-from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Device, vlan_subject
+from _mcast_site.model.names import find_port
+from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from .classify import rule_for
 from .line_coverage import Clause, LineCoverage
 from .line_rules import Rule

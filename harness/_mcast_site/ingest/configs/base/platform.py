@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import islice
 
-from multicast_harness._internal.site.devices import STANDARD_MTU, Device
+from _mcast_site.model.devices import STANDARD_MTU, Device
 from .line_coverage import LineCoverage
 
 FRAME_HEADER = 18

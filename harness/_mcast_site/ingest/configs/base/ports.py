@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.vlan_ranges import format_ranges
 
 _NUMBERED = re.compile(r"(?P<before>(?:.{0,60}\D)?)(?P<number>\d{1,5})")
 _LAG = re.compile(r"lag|trk|port-channel", re.IGNORECASE)

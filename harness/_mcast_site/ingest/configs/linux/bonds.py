@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.site.devices import Settings, Value
-from multicast_harness._internal.site.host_settings.defaults import is_default
-from multicast_harness._internal.site.host_settings.table import BOND_MODES, BOND_OPTIONS, Option, ValueType
+from _mcast_site.model.devices import Settings, Value
+from _mcast_site.model.host_settings.defaults import is_default
+from _mcast_site.model.host_settings.table import BOND_MODES, BOND_OPTIONS, Option, ValueType
 from .bridge_settings import parse_unsigned
 
 _TIME = re.compile(r"(?P<number>\d{1,6}(?:\.\d+)?) ?(?P<unit>m?s|m?sec|)")

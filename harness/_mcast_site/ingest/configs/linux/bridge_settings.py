@@ -9,13 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.site.devices import Settings, Value
-from multicast_harness._internal.site.host_settings.table import (
-    BRIDGE_OPTIONS,
-    PORT_OPTIONS,
-    Option,
-    ValueType,
-)
+from _mcast_site.model.devices import Settings, Value
+from _mcast_site.model.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS, Option, ValueType
 
 _YES = frozenset({"1", "yes", "on", "true", "enabled", "enable"})
 _NO = frozenset({"0", "no", "off", "false", "disabled", "disable"})

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import ip_address, ip_network
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.ceph import DAEMON_PORTS, MONITOR_PORTS, CephConfig, Network
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.wire.membership import Address
+from _mcast_site.model.ceph import DAEMON_PORTS, MONITOR_PORTS, CephConfig, Network
 
 _COMMENT = re.compile(r"(?<!\\)[#;].*")
 _QUOTED = re.compile(r"""(["'])(.*?)\1\s*(?:[#;].*)?""")

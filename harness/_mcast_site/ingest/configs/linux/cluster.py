@@ -16,15 +16,15 @@ from dataclasses import replace
 from html import escape
 from pathlib import Path
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.ingest.outputs.base.networks import is_group
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.scenario.cluster_config import cluster_conf, corosync_conf
-from multicast_harness._internal.scenario.cluster_config.cluster_conf import Element
-from multicast_harness._internal.scenario.cluster_config.gaps import NOT_MODELLED
-from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, HEADER, KeyUse, find_key
+from _mcast.config.cluster import ClusterConfig
+from _mcast.config.corosync_keys import CMAN_ROOT, HEADER, KeyUse, find_key
+from _mcast.errors import Problem, ScenarioError
+from _mcast.scenario.cluster_config import cluster_conf, corosync_conf
+from _mcast.scenario.cluster_config.cluster_conf import Element
+from _mcast.scenario.cluster_config.gaps import NOT_MODELLED
+from _mcast.scenario.cluster_config.sections import Section, parse
+from _mcast_site.ingest.outputs.base.networks import is_group
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import Clause, LineCoverage
 from ..base.line_rules import Impact
 from .links import LinuxHost

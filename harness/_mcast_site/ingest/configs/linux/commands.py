@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.devices import (
+from _mcast.secrets import HIDDEN
+from _mcast_site.model.devices import (
     EvaluatedHook,
     IneffectiveHook,
     Settings,
@@ -19,17 +19,9 @@ from multicast_harness._internal.site.devices import (
     Tunnel,
     state,
 )
-from multicast_harness._internal.site.scripts import shell_lines
-from multicast_harness._internal.site.scripts.bridge_options import (
-    has_known_values,
-    is_bridge_option,
-    why_write_fails,
-)
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    parse_kernel_command,
-)
+from _mcast_site.model.scripts import shell_lines
+from _mcast_site.model.scripts.bridge_options import has_known_values, is_bridge_option, why_write_fails
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, parse_kernel_command
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
 from .decisions import harmless_if, used_if

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 from zlib import crc32
 
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6
 from .proxmox.files import LineProblem, SourceLine
 
 CHAINS = {"in": "INPUT", "out": "OUTPUT", "forward": "FORWARD"}

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from _mcast_site.ingest.outputs.base.text import Line, parse_prompt
 from ..base.line_coverage import LineCoverage
 from .decisions import COMMAND_WORDS, UNKNOWN_COMMAND
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple, NoReturn
 from xml.parsers import expat
 
-from multicast_harness._internal.scenario.source.reader import MAX_DEPTH
+from _mcast.scenario.source.reader import MAX_DEPTH
 from .proxmox.files import SourceLine
 
 MAIN_FILE = "firewalld.conf"

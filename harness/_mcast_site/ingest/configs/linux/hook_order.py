@@ -9,9 +9,9 @@ from ipaddress import ip_address
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
-from multicast_harness._internal.site.scripts.shell_lines import FALLIBLE_PROGRAMS
+from _mcast_site.model.host_settings.tools import Tool
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast_site.model.scripts.shell_lines import FALLIBLE_PROGRAMS
 from .links import LinkKind, LinuxHost
 
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Device
 from ..base.line_coverage import LineCoverage
 from ..base.platform import Platform
 from . import ifcfg, ifupdown, keyfiles, netplan, networkd, nmcli, ovs

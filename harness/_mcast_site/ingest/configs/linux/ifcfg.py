@@ -13,8 +13,8 @@ import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.host_settings.tools import Omission
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.host_settings.tools import Omission
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import used_if

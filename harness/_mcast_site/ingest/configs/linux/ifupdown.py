@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.host_settings.tools import (
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.host_settings.tools import (
     ANY_IFUPDOWN,
     IFUPDOWN2,
     RECORDED_IFUPDOWN2,

@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.site.devices import Tunnel
-from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Tool
+from _mcast_site.model.devices import Tunnel
+from _mcast_site.model.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
+from _mcast_site.model.host_settings.tools import Tool
 from ..base.line_coverage import LineStatus
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
 from .decisions import harmless_if, used_if

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.host_settings.table import BOND_MODES, BOND_OPTIONS, ValueType
+from _mcast.net.addresses import try_parse
+from _mcast_site.model.host_settings.table import BOND_MODES, BOND_OPTIONS, ValueType
 from .bridge_settings import parse_boolean
 
 _BOOLEANS = frozenset({"true", "false", "1", "0"})

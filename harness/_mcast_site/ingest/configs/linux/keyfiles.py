@@ -9,10 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Omission, Tool
+from _mcast.secrets import redact
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.host_settings.table import BRIDGE_OPTIONS
+from _mcast_site.model.host_settings.tools import Omission, Tool
 from ..base.line_coverage import LineStatus, worst_status
 from ..syntax.ini import Entry, IniSection, sections
 from .bridge_settings import parse_boolean, parse_unsigned

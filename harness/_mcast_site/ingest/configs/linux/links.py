@@ -15,10 +15,11 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
 
-from multicast_harness._internal.ingest.outputs.base.networks import is_group
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.devices import (
+from _mcast.config.tree_timers import FORWARD_DELAY_S
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.outputs.base.networks import is_group
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import (
     Bridge,
     Device,
     Feature,
@@ -30,10 +31,9 @@ from multicast_harness._internal.site.devices import (
     VlanInterface,
     state,
 )
-from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface, HostNetwork, HostRoute
-from multicast_harness._internal.site.scripts.kernel_commands import REJECTING
-from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from _mcast_site.model.hosts import OVS_INTERNAL, HostInterface, HostNetwork, HostRoute
+from _mcast_site.model.scripts.kernel_commands import REJECTING
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage, LineStatus
 from ..base.notes import CodedNote, NoteCode
 from .decisions import Decision

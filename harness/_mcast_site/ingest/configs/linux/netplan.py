@@ -15,13 +15,13 @@ from pathlib import Path
 
 import yaml
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.scenario.source import node as tree
-from multicast_harness._internal.scenario.source.reader import parse
-from multicast_harness._internal.site.devices import Tunnel
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Tool
+from _mcast.errors import ScenarioError
+from _mcast.scenario.source import node as tree
+from _mcast.scenario.source.reader import parse
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Tunnel
+from _mcast_site.model.host_settings.table import BOND_OPTIONS
+from _mcast_site.model.host_settings.tools import Tool
 from ..base.line_coverage import LineStatus
 from ..base.line_rules import Impact
 from ..base.notes import CodedNote, NoteCode

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import StaticGroupEntry
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Tool
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import StaticGroupEntry
+from _mcast_site.model.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
+from _mcast_site.model.host_settings.tools import Tool
 from ..base.line_coverage import LineStatus, worst_status
 from ..syntax.ini import Entry, IniSection, sections
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned

@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterator
 from ipaddress import ip_address
 from itertools import pairwise
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from _mcast.net.addresses import try_parse
+from _mcast_site.model.host_settings.table import BOND_OPTIONS
 from .bridge_settings import parse_boolean
 
 _Check = Callable[[str], object]

@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Tunnel
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Tunnel
 from ..base.line_coverage import LineStatus
 from .bridge_settings import parse_unsigned
 from .decisions import harmless_if, used_if

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.site.devices import Settings
+from _mcast_site.model.devices import Settings
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import harmless_if

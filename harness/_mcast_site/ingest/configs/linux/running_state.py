@@ -13,21 +13,15 @@ from functools import partial
 from ipaddress import IPv4Network, IPv6Network, ip_interface, ip_network
 from itertools import groupby
 
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostFacts
-from multicast_harness._internal.facts import KernelSetting
-from multicast_harness._internal.facts.hosts import (
-    BridgeVlans,
-    Interface,
-    Route,
-    RouteTable,
-    RoutingRule,
-)
-from multicast_harness._internal.ingest.outputs.base.records import Record, number_of, text_of
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import GROUPS
-from multicast_harness._internal.site.devices import Device, StaticGroupEntry, Tunnel
-from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, HostNetwork, is_for_guests
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
+from _mcast_site.facts import KernelSetting
+from _mcast_site.facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
+from _mcast_site.ingest.outputs.base.records import Record, number_of, text_of
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.hosts.iproute2.bridges import GROUPS
+from _mcast_site.model.devices import Device, StaticGroupEntry, Tunnel
+from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, HostNetwork, is_for_guests
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from ..base.line_coverage import LineCoverage, LineStatus
 from ..base.platform import Platform
 from .bridge_settings import parse_port_setting, parse_unsigned

@@ -11,10 +11,10 @@ import re
 from collections.abc import Mapping
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness._internal.net.addresses import parse_network
-from multicast_harness._internal.site.devices import Tunnel
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Omission, Tool
+from _mcast.net.addresses import parse_network
+from _mcast_site.model.devices import Tunnel
+from _mcast_site.model.host_settings.table import BOND_OPTIONS
+from _mcast_site.model.host_settings.tools import Omission, Tool
 from ..base.line_coverage import LineStatus
 from ..base.notes import CodedNote, NoteCode
 from .bonds import parse_bond_setting

@@ -10,8 +10,8 @@ from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from itertools import pairwise
 
-from multicast_harness._internal.site.hosts import HostRoute
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast_site.model.hosts import HostRoute
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..base.line_coverage import LineCoverage
 from .bridge_settings import parse_unsigned
 from .links import LinkKind, LinuxHost, LinuxLink

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import IGMP, UDP
-from multicast_harness._internal.site.access_lists import MULTICAST, deciding_entries
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet import IGMP, UDP
+from _mcast_site.model.access_lists import MULTICAST, deciding_entries
 from ..syntax.clauses import Statement
 from .acl_entries import strictest_entries
 

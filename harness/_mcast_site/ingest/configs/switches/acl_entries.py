@@ -13,8 +13,8 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network
 from itertools import product
 
-from multicast_harness._internal.site.access_lists import matches_everything
-from multicast_harness._internal.site.devices import AclEntry
+from _mcast_site.model.access_lists import matches_everything
+from _mcast_site.model.devices import AclEntry
 from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
 
 _HEAD = re.compile(

@@ -10,9 +10,9 @@ import re
 from collections.abc import Sequence
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.devices import Device, RoutedInterface
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast.net.addresses import try_parse
+from _mcast_site.model.devices import Device, RoutedInterface
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact
 from ..syntax.clauses import Statement

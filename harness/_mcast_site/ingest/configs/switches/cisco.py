@@ -13,17 +13,9 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.site.devices import (
-    Device,
-    Groups,
-    Port,
-    RoutedInterface,
-    State,
-    state,
-    vlan_subject,
-)
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, state, vlan_subject
+from _mcast_site.model.vlan_ranges import vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.site.devices import Device, Groups, State
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, Groups, State
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact
 from ..base.platform import FRAME_HEADER, Platform

@@ -9,14 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.site.devices import (
-    Device,
-    Feature,
-    Groups,
-    State,
-    state,
-)
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, Feature, Groups, State, state
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.line_coverage import SECOND_CONFIGURATION, LineCoverage, topic_of_keyword
 from ..base.line_rules import Impact
 from ..base.platform import FRAME_HEADER, Platform

@@ -9,15 +9,8 @@ import re
 from collections.abc import Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.site.devices import (
-    Device,
-    Groups,
-    Port,
-    RoutedInterface,
-    Settings,
-    StaticGroupEntry,
-)
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, Settings, StaticGroupEntry
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage
 from ..base.ports import expand_port_range
 from ..syntax.clauses import Statement, about

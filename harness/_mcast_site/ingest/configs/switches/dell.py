@@ -11,17 +11,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.site.devices import (
-    Device,
-    Groups,
-    Port,
-    RoutedInterface,
-    State,
-    state,
-    vlan_subject,
-)
-from multicast_harness._internal.site.switchports import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, state, vlan_subject
+from _mcast_site.model.switchports import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage
 from ..base.platform import FRAME_HEADER, Platform

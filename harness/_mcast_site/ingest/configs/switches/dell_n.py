@@ -9,15 +9,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import (
-    Device,
-    Groups,
-    Port,
-    RoutedInterface,
-    State,
-    vlan_subject,
-)
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, vlan_subject
+from _mcast_site.model.vlan_ranges import vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage
 from ..base.platform import FRAME_HEADER, Platform

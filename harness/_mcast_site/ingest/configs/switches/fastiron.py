@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import (
+from _mcast_site.model.devices import (
     Device,
     Feature,
     Groups,
@@ -22,7 +22,7 @@ from multicast_harness._internal.site.devices import (
     state,
     vlan_subject,
 )
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.vlan_ranges import vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact

@@ -17,16 +17,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.site.devices import (
-    Device,
-    Feature,
-    Groups,
-    Port,
-    RoutedInterface,
-    State,
-    state,
-)
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.model.devices import Device, Feature, Groups, Port, RoutedInterface, State, state
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact

@@ -7,8 +7,8 @@ equivalent to ``ip igmp snooping vlan 44 immediate-leave``. MLD uses the same co
 
 from __future__ import annotations
 
-from multicast_harness._internal.site.devices import Groups, state
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Groups, state
+from _mcast_site.model.vlan_ranges import vlans
 from .interfaces import is_address, parse_integer, parse_numeric_setting
 
 _QUERIER: dict[tuple[str, ...], str] = {

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.ingest.outputs.base import networks
-from multicast_harness._internal.site.devices import (
+from _mcast_site.ingest.outputs.base import networks
+from _mcast_site.model.devices import (
     Device,
     Groups,
     Port,
@@ -20,7 +20,7 @@ from multicast_harness._internal.site.devices import (
     StaticGroupEntry,
     vlan_subject,
 )
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage
 from ..base.ports import format_port_list
 from ..syntax.clauses import Statement, about

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.line_rules import Impact
 from ..base.ports import parse_port_list
 from ..base.transcribed import PortFeature

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import Device, State, vlan_subject
+from _mcast_site.model.devices import Device, State, vlan_subject
 from ..base.line_coverage import LineCoverage, LineStatus
 from ..base.platform import Platform
 from ..syntax.junos_paths import tree

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from itertools import product
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.notes import CodedNote, Note, NoteCode
 from ..syntax.junos_tree import JunosNode
 

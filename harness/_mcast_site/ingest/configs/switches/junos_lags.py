@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.model.devices import Device
 from ..base.line_coverage import Clause, LineCoverage
 
 _DEVICE_COUNT = re.compile(r"chassis aggregated-devices ethernet device-count (\d{1,9})")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.model.devices import Device, Port, RoutedInterface
+from _mcast_site.model.vlan_ranges import format_ranges
 from ..base.notes import CodedNote, NoteCode
 from ..syntax.junos_tree import JunosNode
 from .addresses import add_address, parse_address

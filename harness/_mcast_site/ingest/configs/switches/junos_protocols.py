@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import (
+from _mcast_site.model.devices import (
     Device,
     Feature,
     Groups,

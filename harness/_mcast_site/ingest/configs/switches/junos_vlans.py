@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Device
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.notes import Note
 from ..syntax.junos_tree import JunosNode
 

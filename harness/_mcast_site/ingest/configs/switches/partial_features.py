@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.site.access_lists import MULTICAST
-from multicast_harness._internal.site.devices import AclEntry, VlanFilter
-from multicast_harness._internal.site.switchports import switchports
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.access_lists import MULTICAST
+from _mcast_site.model.devices import AclEntry, VlanFilter
+from _mcast_site.model.switchports import switchports
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.ports import parse_port_list
 from .acl_entries import AccessList, switch_rule, with_final_action
 from .setting_index import Setting, SettingIndex

@@ -8,16 +8,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network, summarize_address_range
 
-from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.site.access_lists import denied_groups
-from multicast_harness._internal.site.devices import (
-    AclEntry,
-    Device,
-    Port,
-    RoutedInterface,
-    StormLimit,
-    VlanFilter,
-)
+from _mcast.assumptions import AssumptionTopic
+from _mcast_site.model.access_lists import denied_groups
+from _mcast_site.model.devices import AclEntry, Device, Port, RoutedInterface, StormLimit, VlanFilter
 from ..base.line_rules import Impact
 from ..base.notes import CodedNote, Note, NoteCode
 from ..base.transcribed import PortFeature

@@ -4,9 +4,9 @@ has run.
 
 from __future__ import annotations
 
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.switchports import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.model.devices import Device, Port, RoutedInterface
+from _mcast_site.model.switchports import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from ..base.classify import virtual_address
 from ..base.line_coverage import LineCoverage
 from ..base.transcribed import PortFeature

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.site.devices import (
+from _mcast_site.model.devices import (
     Bridge,
     Device,
     InterfaceKind,
@@ -23,8 +23,8 @@ from multicast_harness._internal.site.devices import (
     VlanInterface,
     state,
 )
-from multicast_harness._internal.site.tree_settings import INHERITED, Edge, TreeProtocol, TreeScopeSettings
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from _mcast_site.model.tree_settings import INHERITED, Edge, TreeProtocol, TreeScopeSettings
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from ..base.line_coverage import LineCoverage
 from ..base.platform import Platform
 from ..linux.bonds import bond_mode

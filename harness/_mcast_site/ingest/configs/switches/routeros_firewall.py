@@ -9,8 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.outputs.base.networks import canonical_network
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from _mcast.net.protocols.firewall.conditions import (
     Condition,
     Field,
     MatchKind,
@@ -19,14 +18,9 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     UnknownMatch,
     exactly,
 )
-from multicast_harness._internal.net.protocols.firewall.names import (
-    PROTOCOLS,
-    addresses,
-    number,
-    number_range,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState
-from multicast_harness._internal.net.protocols.firewall.rules import (
+from _mcast.net.protocols.firewall.names import PROTOCOLS, addresses, number, number_range
+from _mcast.net.protocols.firewall.packet import ConntrackState
+from _mcast.net.protocols.firewall.rules import (
     Chain,
     FirewallRule,
     RuleAction,
@@ -36,6 +30,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     UnsupportedRuleError,
     loops,
 )
+from _mcast_site.ingest.outputs.base.networks import canonical_network
 from . import routeros_tables
 from .routeros_lists import InterfaceLists
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.site.devices import Device, vlan_subject
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, vlan_subject
+from _mcast_site.model.vlan_ranges import vlans
 from ..base.classify import rule_for
 from ..base.line_coverage import Clause, LineCoverage, LineStatus, topic_of_keyword
 from ..base.line_rules import Impact

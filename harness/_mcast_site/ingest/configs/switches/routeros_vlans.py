@@ -10,8 +10,8 @@ from collections.abc import Iterable
 from copy import deepcopy
 from dataclasses import replace
 
-from multicast_harness._internal.site.devices import Bridge, Device, Feature, Settings, State
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.devices import Bridge, Device, Feature, Settings, State
+from _mcast_site.model.vlan_ranges import vlans
 from .interfaces import add_ports
 from .routeros_tables import MenuTables
 

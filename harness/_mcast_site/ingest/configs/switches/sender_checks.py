@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.model.vlan_ranges import vlans
 from .setting_index import CISCO_LIKE, SettingIndex
 
 _STATIC_BINDING = r"(?:ip source binding|ip arp inspection filter|ip dhcp snooping binding) .*"

@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import lru_cache
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from ..base import transcribed
 from ..base.line_coverage import Clause, LineCoverage
 from ..base.line_rules import Impact

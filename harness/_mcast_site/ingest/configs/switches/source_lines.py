@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.site.devices import Device
+from _mcast_site.model.devices import Device
 from ..base.line_coverage import LineStatus
 from .setting_index import SettingIndex
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from _mcast_site.ingest.outputs.base.text import Line, parse_prompt
 from ..base.line_coverage import LineCoverage
 from .clauses import Statement, record
 

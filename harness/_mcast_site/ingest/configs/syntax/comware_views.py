@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage
 from .blocks import nest
 from .clauses import Statement, record

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage
 
 _ENCODED = r"(?=[A-Za-z+/]*\d)[A-Za-z0-9+/]{40,}"

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage
 from .continuation_lines import join_continuations
 

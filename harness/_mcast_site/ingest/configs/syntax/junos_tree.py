@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage, LineStatus
 
 _SINGLE = re.compile(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.scenario.source.reader import MAX_DEPTH
+from _mcast.scenario.source.reader import MAX_DEPTH
 
 _MAX_UNCLOSED = 10_000
 """The maximum number of open blocks.

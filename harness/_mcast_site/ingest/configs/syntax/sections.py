@@ -16,9 +16,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
-from multicast_harness._internal.scenario.source.reader import MAX_DEPTH
-from multicast_harness._internal.site.devices import Device
+from _mcast.scenario.source.reader import MAX_DEPTH
+from _mcast_site.ingest.outputs.base.text import Line, parse_prompt
+from _mcast_site.model.devices import Device
 from ..base.classify import rule_for
 from ..base.line_coverage import Clause, LineCoverage
 from .clauses import Statement, record

@@ -11,7 +11,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact
 from ..base.notes import CodedNote, NoteCode

@@ -11,27 +11,17 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.facts.firewall import FRONT_ENDS
-from multicast_harness._internal.ingest.outputs.firewall.guest_chains import guest_chain_lines
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    Field,
-    MatchKind,
-    NameCondition,
-    simple_conditions,
-)
-from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, INTERFACE, TCP, Direction
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    LOCAL_HOOKS,
-    FirewallRule,
-    RuleAction,
-    UnmodelledEffect,
-)
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.firewall import IP_TOOLS, Table, may_drop
-from multicast_harness._internal.site.names import source_device
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.protocols.firewall.conditions import Field, MatchKind, NameCondition, simple_conditions
+from _mcast.net.protocols.firewall.outcomes import matched_interfaces_and_sources
+from _mcast.net.protocols.firewall.packet import ICMP, INTERFACE, TCP, Direction
+from _mcast.net.protocols.firewall.rules import LOCAL_HOOKS, FirewallRule, RuleAction, UnmodelledEffect
+from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.secrets import redact
+from _mcast_site.facts.firewall import FRONT_ENDS
+from _mcast_site.ingest.outputs.firewall.guest_chains import guest_chain_lines
+from _mcast_site.model.firewall import IP_TOOLS, Table, may_drop
+from _mcast_site.model.names import source_device
 from ..evidence import HostRules
 from ..model import DraftNode
 from .rule_texts import PROXMOX, listing_of

@@ -12,13 +12,10 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from itertools import takewhile, zip_longest
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
-    HIDDEN_INTERFACE,
-    LISTING_START,
-)
-from multicast_harness._internal.ingest.outputs.firewall.listings import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.firewall.iptables_listing import HIDDEN_INTERFACE, LISTING_START
+from _mcast_site.ingest.outputs.firewall.listings import (
     NFT_COMMAND,
     NFT_START,
     SAVED_START,
@@ -27,8 +24,8 @@ from multicast_harness._internal.ingest.outputs.firewall.listings import (
     leading_output,
     parse_listings,
 )
-from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import table_lines
-from multicast_harness._internal.site.firewall import ListedRule, Listing
+from _mcast_site.ingest.outputs.firewall.nft_scripts import table_lines
+from _mcast_site.model.firewall import ListedRule, Listing
 from ..evidence import HostRules, ParsedListing, lines_from
 
 PROXMOX = "pve-firewall"

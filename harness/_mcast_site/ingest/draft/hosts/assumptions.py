@@ -10,20 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.assumptions import (
-    Assumption,
-    AssumptionCode,
-    AssumptionTopic,
-)
-from multicast_harness._internal.ingest.configs.linux.links import OVS, vlan_list
-from multicast_harness._internal.site.devices import (
-    STANDARD_MTU,
-    Bridge,
-    Feature,
-    Port,
-    State,
-)
-from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_bond
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionTopic
+from _mcast_site.ingest.configs.linux.links import OVS, vlan_list
+from _mcast_site.model.devices import STANDARD_MTU, Bridge, Feature, Port, State
+from _mcast_site.model.host_settings.defaults import bond_mode, resolve_bond
 from ..bonds import OPTIONAL_MONITOR_MODES, bond
 from ..model import DraftNode
 from .path import HostPath

@@ -7,8 +7,8 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Settings, State
+from _mcast_site.ingest.configs.linux.links import OVS
+from _mcast_site.model.devices import STANDARD_MTU, Bridge, Settings, State
 from ..model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from .uplinks import Uplink
 

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.devices import Bridge
-from multicast_harness._internal.site.hosts import HostInterface
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.linux.links import PEER_PORT
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.devices import Bridge
+from _mcast_site.model.hosts import HostInterface
 from ..redaction import redacted_lines
 from .unparsed_lines import quote_host_line, unparsed_lines
 from .uplinks import Uplink

@@ -10,31 +10,23 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import fields, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import topic_of_keyword
-from multicast_harness._internal.ingest.configs.base.line_rules import TrafficSelector
-from multicast_harness._internal.ingest.configs.linux.ifupdown_options import is_multicast_option
-from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.devices import (
-    Bridge,
-    Port,
-    RoutedInterface,
-    Settings,
-    State,
-    Value,
-    VlanInterface,
-)
-from multicast_harness._internal.site.host_settings.defaults import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.configs.base.line_coverage import topic_of_keyword
+from _mcast_site.ingest.configs.base.line_rules import TrafficSelector
+from _mcast_site.ingest.configs.linux.ifupdown_options import is_multicast_option
+from _mcast_site.ingest.configs.linux.links import DOWN, PEER_PORT
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.attachments import OVS
+from _mcast_site.model.devices import Bridge, Port, RoutedInterface, Settings, State, Value, VlanInterface
+from _mcast_site.model.host_settings.defaults import (
     USUAL_MIIMON_MS,
     is_default,
     resolve_bond,
     resolve_port,
     resolve_settings,
 )
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, FAILOVER_OPTIONS
-from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, relevant_doubts
+from _mcast_site.model.host_settings.table import BOND_OPTIONS, FAILOVER_OPTIONS
+from _mcast_site.model.host_settings.tool_doubts import guessed_settings, relevant_doubts
 from ..bonds import bond
 from ..model import DraftNode
 from .path import HostPath

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.notes import NoteCode
-from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_STOCK_FOLDER
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from _mcast_site.ingest.configs.base.notes import NoteCode
+from _mcast_site.ingest.configs.linux.ifupdown import INCLUDES_STOCK_FOLDER
+from _mcast_site.ingest.outputs.base.text import Line
 from ..redaction import redacted_lines
 
 _SUBJECTS = {INCLUDES_STOCK_FOLDER: "stock-include", NoteCode.UNKNOWN_ZONE: "zone"}

@@ -14,12 +14,12 @@ from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Address, ip_address
 from itertools import count
 
-from multicast_harness._internal.ingest.configs.pasted import with_host
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Device, Port
-from multicast_harness._internal.site.hosts import TUNNELS
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.configs.pasted import with_host
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.attachments import FrameTracer
+from _mcast_site.model.devices import STANDARD_MTU, Bridge, Device, Port
+from _mcast_site.model.hosts import TUNNELS
 
 _WORDS = re.compile(r"[^A-Za-z0-9-]+")
 _GENERIC_FILE_WORD = re.compile(

@@ -16,12 +16,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.site.devices import Bridge, Feature, Port, State
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan, vlan_set
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S, MAX_AGE_S
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast.config.tree_timers import FORWARD_DELAY_S, MAX_AGE_S
+from _mcast_site.ingest.configs.linux.links import OVS
+from _mcast_site.model.devices import Bridge, Feature, Port, State
+from _mcast_site.model.port_index import member_vlans, untagged_vlan, vlan_set
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
+from _mcast_site.model.vlan_ranges import format_ranges
 from ..model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from ..switches.entries import vlan_keys
 from ..switches.static_ports import restrict_to_devices

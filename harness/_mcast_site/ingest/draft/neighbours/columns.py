@@ -12,8 +12,8 @@ import re
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.neighbours import DiscoveredNeighbour
 from ..evidence import ParsedListing, lines_from
 from .details import MAC
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.outputs.base.records import Record, child, text_of
-from multicast_harness._internal.scenario import source as yaml
+from _mcast.errors import ScenarioError
+from _mcast.scenario import source as yaml
+from _mcast_site.ingest.outputs.base.records import Record, child, text_of
 from ..evidence import Evidence
 
 MARK = re.compile(r"^topology:[ \t]*(?:#.*)?$(?s:.*?)^ +(?:nodes|links):", re.MULTILINE)

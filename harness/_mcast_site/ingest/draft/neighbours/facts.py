@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.traffic import LldpNeighbour
-from multicast_harness._internal.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour
+from _mcast_site.facts import Place
+from _mcast_site.facts.traffic import LldpNeighbour
+from _mcast_site.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.neighbours import DiscoveredNeighbour
 from ..outputs import LEGEND, parse_outputs, stated_cabling
 
 

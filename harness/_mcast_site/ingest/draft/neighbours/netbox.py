@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.outputs.base.records import Record, child, records, text_of
+from _mcast_site.ingest.outputs.base.records import Record, child, records, text_of
 from ..evidence import Evidence
 
 _HEADING = re.compile(

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.neighbours import DiscoveredNeighbour
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.neighbours import DiscoveredNeighbour
 from ..evidence import ParsedListing, lines_from
 
 _CISCO = re.compile(r"^ ?Device[ -]ID +(?P<port>Local Int\w+) +H\S+")

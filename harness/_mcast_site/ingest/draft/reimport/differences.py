@@ -11,8 +11,8 @@ import zlib
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.scenario.cluster_config.redaction import without_secrets
 from ..firewall.rule_texts import UNSUPPORTED_RULE
 from ..model import Draft, DraftLink, DraftNode, DraftSwitch
 from ..text import HOST_BRIDGE_PROFILES, format_flow, interface_data, link_data, node_data

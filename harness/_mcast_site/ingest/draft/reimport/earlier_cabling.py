@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.site.cabling import Cabling, Candidate
-from multicast_harness._internal.site.descriptions import Certainty
+from _mcast_site.model.cabling import Cabling, Candidate
+from _mcast_site.model.descriptions import Certainty
 from ..attachment_points import AttachmentPoint, in_vlan
 from ..model import NodeCable
 

@@ -16,9 +16,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.names import base_name
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.names import base_name
 from ..redaction import redacted_lines
 
 _HEADING = "# The lines below let mcast import recognise your edits. Do not change them."

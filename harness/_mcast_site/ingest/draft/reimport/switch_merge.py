@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.scenario import profiles
+from _mcast.scenario import profiles
 from ..text import format_flow
 from .differences import Data, mapping
 from .import_record import digest_of

@@ -14,12 +14,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.source.decoding import normalise_pasted_text
-from multicast_harness._internal.site.names import mentions
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.errors import Problem, ScenarioError
+from _mcast.scenario import source
+from _mcast.scenario.source.decoding import normalise_pasted_text
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.names import mentions
 from ..model import Draft, DraftSwitch, ScenarioValue
 from ..switches.static_ports import restrict_to_devices
 from ..text import (

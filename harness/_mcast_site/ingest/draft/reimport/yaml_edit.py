@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from multicast_harness._internal.scenario.source.reader import resolve
+from _mcast.scenario.source.reader import resolve
 from ..text import format_flow, format_key
 
 KeyPath = tuple[str | int, ...]

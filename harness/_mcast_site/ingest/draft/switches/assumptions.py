@@ -5,28 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping
 
-from multicast_harness._internal.assumptions import (
-    Assumption,
-    AssumptionCode,
-    AssumptionTopic,
-)
-from multicast_harness._internal.ingest.configs.base.classify import is_negated, rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    Clause,
-    LineCoverage,
-    LineStatus,
-)
-from multicast_harness._internal.ingest.configs.base.line_scope import line_scope
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.descriptions import SPARE
-from multicast_harness._internal.site.devices import Port, State, vlan_subject
-from multicast_harness._internal.site.names import find_port
-from multicast_harness._internal.site.port_flags import PORT_FLAGS
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast.assumptions import Assumption, AssumptionCode, AssumptionTopic
+from _mcast_site.ingest.configs.base.classify import is_negated, rule_for
+from _mcast_site.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
+from _mcast_site.ingest.configs.base.line_scope import line_scope
+from _mcast_site.ingest.configs.base.ports import parse_port_list
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.unmodelled import PER_PORT
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.descriptions import SPARE
+from _mcast_site.model.devices import Port, State, vlan_subject
+from _mcast_site.model.names import find_port
+from _mcast_site.model.port_flags import PORT_FLAGS
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..port_usage import KNOWN_MODES, SwitchInterface, interfaces
 from ..progress import DraftProgress, DraftSwitches, quote
 from ..redaction import redacted_lines

@@ -6,8 +6,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.port_index import PortIndex
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.port_index import PortIndex
 from ..model import DraftLink
 from .entries import SwitchTranscriber
 

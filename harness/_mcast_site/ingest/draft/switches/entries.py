@@ -6,12 +6,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.switches.routeros_vlans import with_bridge_of
-from multicast_harness._internal.site.devices import AclEntry, Device, Port, RoutedInterface, vlan_subject
-from multicast_harness._internal.site.port_flags import enabled_flags
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.configs.switches.routeros_vlans import with_bridge_of
+from _mcast_site.model.devices import AclEntry, Device, Port, RoutedInterface, vlan_subject
+from _mcast_site.model.port_flags import enabled_flags
+from _mcast_site.model.port_index import PortIndex, member_vlans
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..model import ScenarioValue
 from .settings import svi_of, vlan_settings
 

@@ -8,17 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.site.devices import (
-    Device,
-    Feature,
-    Groups,
-    RoutedInterface,
-    Settings,
-    State,
-    Value,
-)
+from _mcast.scenario import profiles
+from _mcast_site.ingest.configs.read import PLATFORMS
+from _mcast_site.model.devices import Device, Feature, Groups, RoutedInterface, Settings, State, Value
 from ..model import ScenarioValue
 from .static_ports import NO_NEIGHBOURS, Neighbours, per_port_settings
 

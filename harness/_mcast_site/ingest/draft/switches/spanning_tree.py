@@ -10,11 +10,11 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import PortTree, longest_root_delay_s, port_tree
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.tree_timers import ASSUMED, FORWARD_DELAY_S, MAX_AGE_S
+from _mcast.config.tree_timers import ASSUMED, FORWARD_DELAY_S, MAX_AGE_S
+from _mcast_site.model.devices import Port
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from ..model import DraftLink, ScenarioValue, forms_loop
 from ..port_usage import trunks_to_unknown_devices
 from .connected import ConnectedSwitches

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.switches.interfaces import is_group
-from multicast_harness._internal.site.cabling import SwitchLinkEnd
-from multicast_harness._internal.site.devices import Device, Groups, Port
-from multicast_harness._internal.site.names import find_port
+from _mcast_site.ingest.configs.base.ports import parse_port_list
+from _mcast_site.ingest.configs.switches.interfaces import is_group
+from _mcast_site.model.cabling import SwitchLinkEnd
+from _mcast_site.model.devices import Device, Groups, Port
+from _mcast_site.model.names import find_port
 from ..attachment_points import AttachmentPoint
 from ..hosts.bridges import connected_switches
 from ..model import DraftLink, DraftNode, ScenarioValue

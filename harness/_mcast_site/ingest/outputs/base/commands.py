@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.collect.commands import LISTINGS, find_command_line
+from _mcast_site.collect.commands import LISTINGS, find_command_line
 
 _NO_PAGER = " --no-pager"
 _IN_ARCHIVE = re.compile(r"(?:commands|probes)/(?P<name>.+?)(?:\.txt|\.json)?")

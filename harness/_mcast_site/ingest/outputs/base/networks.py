@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.addresses import parse_network, try_parse
+from _mcast.net.addresses import parse_network, try_parse
 
 
 def canonical_network(text: str) -> str:

@@ -9,8 +9,8 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import ParamSpec
 
-from multicast_harness._internal.facts import Fact, Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
+from _mcast_site.facts import Fact, Place
+from _mcast_site.facts.gaps import Gap, GapKind
 from .text import Line
 
 _P = ParamSpec("_P")

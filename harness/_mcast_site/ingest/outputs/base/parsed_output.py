@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.facts import (
-    Fact,
-)
-from multicast_harness._internal.facts.gaps import Gap
-from multicast_harness._internal.facts.log_context import LogContext
+from _mcast_site.facts import Fact
+from _mcast_site.facts.gaps import Gap
+from _mcast_site.facts.log_context import LogContext
 from .text import Line
 
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
+from _mcast_site.facts import Place
+from _mcast_site.facts.gaps import Gap, GapKind
 from .commands import normalise_command
 from .text import Line, Prompt, parse_prompt
 

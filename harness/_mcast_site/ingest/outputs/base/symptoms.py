@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterable, Iterator
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
+from _mcast_site.facts import Place
+from _mcast_site.facts.gaps import Gap, GapKind
 from .log_lines import is_log_line, is_routine
 from .text import Line
 

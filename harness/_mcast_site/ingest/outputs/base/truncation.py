@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterator, Sequence
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
+from _mcast_site.facts import Place
+from _mcast_site.facts.gaps import Gap, GapKind
 from .symptoms import is_prose
 from .text import Line, parse_heading, parse_prompt
 

@@ -11,12 +11,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 
-from multicast_harness._internal.diagnosis.corosync_settings import corosync_settings
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, TotemSettings
-from multicast_harness._internal.facts.canonical import is_loopback
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.hosts import QuorumDevice, ServiceState
-from multicast_harness._internal.facts.names import join_names
+from _mcast_site.diagnosis.corosync_settings import corosync_settings
+from _mcast_site.facts import ClusterLink, ClusterSeen, TotemSettings
+from _mcast_site.facts.canonical import is_loopback
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.hosts import QuorumDevice, ServiceState
+from _mcast_site.facts.names import join_names
 from ..base.output_format import ParseContext, define_format, parse_int
 from ..base.text import Line
 from .daemon_state import add_totem_counters

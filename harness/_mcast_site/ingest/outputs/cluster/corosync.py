@@ -9,10 +9,10 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.log_context import LogContext
-from multicast_harness._internal.facts.logs import NodeLog
+from _mcast_site.facts.event_kinds import VRRP_EVENTS
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.log_context import LogContext
+from _mcast_site.facts.logs import NodeLog
 from ..base.log_lines import MAX_WRAPS, PROCESS_ID, is_log_line, is_wrapped
 from ..base.output_format import Block, ParseContext, define_format
 from ..base.parsed_output import ParsedOutput

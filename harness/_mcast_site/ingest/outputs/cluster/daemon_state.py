@@ -8,14 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.hosts import (
-    CorosyncUnreachable,
-    KnetLink,
-    QuorumDevice,
-    TotemCounters,
-)
-from multicast_harness._internal.facts.traffic import CorosyncVersion
+from _mcast_site.facts import Place
+from _mcast_site.facts.hosts import CorosyncUnreachable, KnetLink, QuorumDevice, TotemCounters
+from _mcast_site.facts.traffic import CorosyncVersion
 from ..base.output_format import ParseContext, define_format
 from ..base.records import number_of
 

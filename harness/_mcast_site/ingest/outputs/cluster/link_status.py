@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from multicast_harness._internal.facts import ClusterLink, TotemSettings
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.hosts import KnetLink
-from multicast_harness._internal.facts.traffic import BY_POSITION, ReachablePeers
+from _mcast_site.facts import ClusterLink, TotemSettings
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.hosts import KnetLink
+from _mcast_site.facts.traffic import BY_POSITION, ReachablePeers
 from ..base.output_format import ParseContext, define_format, parse_int
 from ..base.text import Line
 

@@ -12,15 +12,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.hosts import ServiceState
-from multicast_harness._internal.facts.pacemaker import (
-    PacemakerProblem,
-    PacemakerState,
-    PacemakerView,
-)
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.secrets import redact
+from _mcast.terminal import replace_unprintable
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.hosts import ServiceState
+from _mcast_site.facts.pacemaker import PacemakerProblem, PacemakerState, PacemakerView
 from ..base.output_format import ParseContext
 from ..base.text import Line
 from .node_attributes import is_normal_attribute

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.logs import SuspendedCorosync
+from _mcast_site.facts.logs import SuspendedCorosync
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.hosts import ServiceState
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.hosts import ServiceState
 from ..base.commands import normalise_command
 from ..base.output_format import NEVER, ParseContext, define_format
 from ..base.text import Line

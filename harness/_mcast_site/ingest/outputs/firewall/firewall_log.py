@@ -12,11 +12,11 @@ import re
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnosis.flow_inference import is_group
-from multicast_harness._internal.facts import Family, Filtered, HostFilter
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
-from multicast_harness._internal.net.addresses import try_parse
+from _mcast.net.addresses import try_parse
+from _mcast_site.diagnosis.flow_inference import is_group
+from _mcast_site.facts import Family, Filtered, HostFilter
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

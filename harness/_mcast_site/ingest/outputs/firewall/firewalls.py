@@ -12,17 +12,17 @@ from dataclasses import replace
 from ipaddress import ip_network
 from itertools import zip_longest
 
-from multicast_harness._internal.diagnosis.topics.firewall.firewalls import make_filter
-from multicast_harness._internal.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import HostFirewalls
-from multicast_harness._internal.facts import Family, Filtered, HostFilter, Origin
-from multicast_harness._internal.facts.firewall import AddressSet, FirewallRules
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.outcomes import TooManyRulesError
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
-from multicast_harness._internal.site.firewall import (
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.outcomes import TooManyRulesError
+from _mcast.net.protocols.firewall.rules import FirewallRule
+from _mcast_site.diagnosis.topics.firewall.firewalls import make_filter
+from _mcast_site.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
+from _mcast_site.diagnosis.topics.firewall.host_firewall import HostFirewalls
+from _mcast_site.facts import Family, Filtered, HostFilter, Origin
+from _mcast_site.facts.firewall import AddressSet, FirewallRules
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.model.firewall import (
     IP_TOOLS,
     PORT_FIELDS,
     ListedRule,
@@ -31,7 +31,7 @@ from multicast_harness._internal.site.firewall import (
     may_drop,
     tested_ranges,
 )
-from multicast_harness._internal.site.openings import ALL_GROUPS
+from _mcast_site.model.openings import ALL_GROUPS
 from ..base.commands import normalise_command
 from ..base.output_format import Block, ParseContext, define_format
 from ..base.text import Line, parse_prompt

@@ -10,10 +10,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from multicast_harness._internal.facts import Family, Filtered
-from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.site.firewall import ListedRule, Listing
+from _mcast_site.facts import Family, Filtered
+from _mcast_site.facts.firewall import FirewallRules, FirewallZone
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.model.firewall import ListedRule, Listing
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 from .firewalls import default_filters

@@ -13,7 +13,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.firewall.names import TCP_FLAGS
+from _mcast.net.protocols.firewall.names import TCP_FLAGS
 from ..base.text import Line
 
 LISTING_START = r"^Chain [\w.+-]+ \((?:policy [A-Z]+|\d+ references)"

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.site.firewall import ListedRule, Listing
-from multicast_harness._internal.site.rule_files import count_open_braces
+from _mcast.config.rule_files import count_open_braces
+from _mcast_site.model.firewall import ListedRule, Listing
 from ..base.text import Line
 from .iptables_listing import RuleLine, convert_listing, without_padding
 

@@ -6,9 +6,9 @@ import re
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.nft_statements import expand_variables, statements
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.site.rule_files import count_open_braces
+from _mcast.config.rule_files import count_open_braces
+from _mcast.net.protocols.firewall.nft_statements import expand_variables, statements
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from ..base.text import Line
 
 _TABLE = re.compile(r"(?:add |create )?(?=table )")

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.site.firewall import ListedRule
+from _mcast_site.model.firewall import ListedRule
 from ..base.text import Line
 
 Zone = tuple[str, Line, Mapping[str, str]]

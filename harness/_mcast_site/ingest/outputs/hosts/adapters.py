@@ -9,16 +9,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.hosts import (
-    UNKNOWN_BOND_MODE,
-    Bond,
-    BondMember,
-    InterfaceCounters,
-    LinkMode,
-    Queue,
-)
+from _mcast_site.facts import Place
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.hosts import UNKNOWN_BOND_MODE, Bond, BondMember, InterfaceCounters, LinkMode, Queue
 from ..base.output_format import ParseContext, define_format, parse_int
 from ..base.records import Record, child, number_of, text_of
 from ..base.symptoms import is_alarming, is_prose

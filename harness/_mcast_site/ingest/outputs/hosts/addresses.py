@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.facts import HostAddress
-from multicast_harness._internal.facts.hosts import Interface, LinkMode
+from _mcast_site.facts import HostAddress
+from _mcast_site.facts.hosts import Interface, LinkMode
 from ..base.output_format import OutputFormat, ParseContext, define_format
 from ..base.text import Line
 from .iproute2.links import LinkRecord

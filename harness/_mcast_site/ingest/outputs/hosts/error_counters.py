@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from multicast_harness._internal.facts.hosts import ErrorKind
+from _mcast_site.facts.hosts import ErrorKind
 
 _PATTERNS = {
     ErrorKind.COLLISION: re.compile(r"coll"),

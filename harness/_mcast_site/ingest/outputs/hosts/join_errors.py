@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.facts import JoinRefused
-from multicast_harness._internal.facts.hosts import GroupUnroutable
+from _mcast_site.facts import JoinRefused
+from _mcast_site.facts.hosts import GroupUnroutable
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

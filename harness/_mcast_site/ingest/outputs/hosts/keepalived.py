@@ -8,9 +8,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.traffic import VrrpInUse, VrrpNoAccept
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.traffic import VrrpInUse, VrrpNoAccept
 from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import Family, KernelSetting, Snooping
-from multicast_harness._internal.facts.hosts import CAPACITY_SETTINGS
+from _mcast_site.facts import Family, KernelSetting, Snooping
+from _mcast_site.facts.hosts import CAPACITY_SETTINGS
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

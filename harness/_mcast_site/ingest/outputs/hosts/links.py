@@ -9,24 +9,10 @@ import re
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
 
-from multicast_harness._internal.facts import (
-    Family,
-    HostAddress,
-    InterfaceMtu,
-    Place,
-    Snooping,
-    TunnelGroup,
-)
-from multicast_harness._internal.facts.hosts import (
-    Bond,
-    BondMember,
-    BridgePort,
-    BridgeVlans,
-    Interface,
-    InterfaceCounters,
-)
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
+from _mcast.net.addresses import try_parse
+from _mcast_site.facts import Family, HostAddress, InterfaceMtu, Place, Snooping, TunnelGroup
+from _mcast_site.facts.hosts import Bond, BondMember, BridgePort, BridgeVlans, Interface, InterfaceCounters
+from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
 from ..base.output_format import ParseContext, define_format
 from ..base.records import Record, child, number_of
 from .error_counters import error_kinds

@@ -10,12 +10,7 @@ import json
 import re
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.facts import (
-    Members,
-    Place,
-    RouterPorts,
-    TableOverflow,
-)
+from _mcast_site.facts import Members, Place, RouterPorts, TableOverflow
 from ..base.output_format import OutputFormat, ParseContext, define_format
 from ..base.records import Record, records
 from . import adapters, links, routing, system

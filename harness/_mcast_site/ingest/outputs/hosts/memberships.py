@@ -11,10 +11,10 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.diagnosis.flow_inference import LINK_LOCAL
-from multicast_harness._internal.facts import GroupJoined
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.flows import MembershipList
+from _mcast_site.diagnosis.flow_inference import LINK_LOCAL
+from _mcast_site.facts import GroupJoined
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.flows import MembershipList
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

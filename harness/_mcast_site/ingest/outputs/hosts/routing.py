@@ -8,18 +8,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.flows import MulticastRoute
-from multicast_harness._internal.facts.hosts import (
-    LinkMode,
-    Neighbour,
-    Route,
-    RouteLookup,
-    RouteTable,
-    RoutingRule,
-)
-from multicast_harness._internal.facts.traffic import NameAddress
+from _mcast_site.facts import Place
+from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.flows import MulticastRoute
+from _mcast_site.facts.hosts import LinkMode, Neighbour, Route, RouteLookup, RouteTable, RoutingRule
+from _mcast_site.facts.traffic import NameAddress
 from ..base.networks import canonical_network
 from ..base.output_format import ParseContext, define_format, parse_int
 from ..base.records import number_of

@@ -9,14 +9,10 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.facts import Place, ReversePathDrops
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    BacklogCounters,
-    UdpCounters,
-    UdpSocket,
-)
-from multicast_harness._internal.net.sockets.udp_table import parse_udp_row
+from _mcast.net.sockets.udp_table import parse_udp_row
+from _mcast_site.facts import Place, ReversePathDrops
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import BacklogCounters, UdpCounters, UdpSocket
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

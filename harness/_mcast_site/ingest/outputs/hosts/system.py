@@ -7,16 +7,10 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.collect.commands import LISTINGS
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    CorosyncUnreachable,
-    KeyFingerprint,
-)
-from multicast_harness._internal.facts.traffic import (
-    CorosyncVersion,
-    RunningDaemons,
-)
+from _mcast_site.collect.commands import LISTINGS
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.hosts import CorosyncUnreachable, KeyFingerprint
+from _mcast_site.facts.traffic import CorosyncVersion, RunningDaemons
 from ..base.commands import ignored_commands
 from ..base.output_format import NEVER, ParseContext, define_format
 from ..base.records import Record, accept_all, text_of, words_of

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import TunnelGroup
-from multicast_harness._internal.facts.identities import LearnedAddress
+from _mcast_site.facts import TunnelGroup
+from _mcast_site.facts.identities import LearnedAddress
 from ..base.networks import is_group
 from ..base.output_format import ParseContext, define_format
 from .iproute2.bridges import FORWARDING

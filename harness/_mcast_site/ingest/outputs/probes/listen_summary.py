@@ -9,14 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.facts import (
-    Family,
-    GroupArrived,
-    GroupFlooded,
-    GroupJoined,
-    NoQuerier,
-    QuerierSeen,
-)
+from _mcast_site.facts import Family, GroupArrived, GroupFlooded, GroupJoined, NoQuerier, QuerierSeen
 from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line
 

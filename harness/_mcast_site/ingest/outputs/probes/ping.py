@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.facts import Pinged
+from _mcast_site.facts import Pinged
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

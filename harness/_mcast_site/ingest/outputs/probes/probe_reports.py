@@ -13,16 +13,8 @@ from bisect import bisect_left
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnosis.tally import SequenceTracker
-from multicast_harness._internal.facts import (
-    HostAddress,
-    NothingHeard,
-    PeerSilent,
-    Place,
-    ProbeFigures,
-)
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.output_lines import (
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
     McFirstStatistics,
@@ -35,6 +27,8 @@ from multicast_harness._internal.net.protocols.probes.output_lines import (
     SsmpingParser,
     WaitingForPeer,
 )
+from _mcast_site.diagnosis.tally import SequenceTracker
+from _mcast_site.facts import HostAddress, NothingHeard, PeerSilent, Place, ProbeFigures
 from ..base.output_format import Block, OutputFormat, ParseContext, parse_float
 from ..base.text import Line
 from .omping_boundaries import find_output_starts

@@ -13,24 +13,13 @@ from bisect import bisect_left
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.facts import (
-    Family,
-    GroupArrived,
-    GroupReported,
-    NoQuerier,
-    QuerierSeen,
-)
-from multicast_harness._internal.facts.flows import EmptyCapture
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.host_multicast import GroupCaptured
-from multicast_harness._internal.facts.logs import VrrpMasters, VrrpSoleSender
-from multicast_harness._internal.facts.traffic import (
-    COROSYNC_PORT,
-    QueriesUnanswered,
-    UnicastCaptured,
-    VrrpInUse,
-)
-from multicast_harness._internal.net.addresses import try_parse
+from _mcast.net.addresses import try_parse
+from _mcast_site.facts import Family, GroupArrived, GroupReported, NoQuerier, QuerierSeen
+from _mcast_site.facts.flows import EmptyCapture
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_multicast import GroupCaptured
+from _mcast_site.facts.logs import VrrpMasters, VrrpSoleSender
+from _mcast_site.facts.traffic import COROSYNC_PORT, QueriesUnanswered, UnicastCaptured, VrrpInUse
 from ..base.networks import is_group
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line

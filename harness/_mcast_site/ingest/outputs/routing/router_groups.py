@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import GroupJoined, GroupReported, Members
+from _mcast_site.facts import GroupJoined, GroupReported, Members
 from ..base.output_format import ADDRESS, IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format, vlan_of
 from ..base.text import Line
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts import Family, GroupJoined, QuerierSeen, Snooping
+from _mcast_site.facts import Family, GroupJoined, QuerierSeen, Snooping
 from ..base.output_format import (
     ADDRESS,
     IGMP_COMMAND,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.facts import Family, Members, RouterPorts, Snooping
+from _mcast_site.facts import Family, Members, RouterPorts, Snooping
 from ..base.output_format import IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format
 from ..base.text import Line
 

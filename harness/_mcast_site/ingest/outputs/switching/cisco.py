@@ -14,7 +14,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.facts import (
+from _mcast_site.facts import (
     Family,
     GroupReported,
     Members,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import Family, NoQuerier, QuerierSeen, Snooping
+from _mcast_site.facts import Family, NoQuerier, QuerierSeen, Snooping
 from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float, parse_int
 from ..base.text import Line
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from functools import partial
 
-from multicast_harness._internal.facts.canonical import canonical_address
-from multicast_harness._internal.facts.identities import SwitchMacEntry
+from _mcast_site.facts.canonical import canonical_address
+from _mcast_site.facts.identities import SwitchMacEntry
 from ..base.output_format import ParseContext, define_format
 
 _MAC = r"(?P<mac>(?:[0-9a-f]{4}\.){2}[0-9a-f]{4}|(?:[0-9a-f]{2}:){5}[0-9a-f]{2})"

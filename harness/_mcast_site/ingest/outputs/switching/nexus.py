@@ -8,13 +8,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import (
-    Family,
-    NoQuerier,
-    QuerierSeen,
-    RouterPorts,
-    Snooping,
-)
+from _mcast_site.facts import Family, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line
 

@@ -11,9 +11,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
-from multicast_harness._internal.facts import PortProblem, PortRestriction
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.ports import ActiveLag
+from _mcast_site.facts import PortProblem, PortRestriction
+from _mcast_site.facts.names import join_names
+from _mcast_site.facts.ports import ActiveLag
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

@@ -8,13 +8,9 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.switch_state import (
-    PortCounters,
-    PortState,
-    PortStatus,
-)
-from multicast_harness._internal.secrets import redact
+from _mcast.secrets import redact
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.switch_state import PortCounters, PortState, PortStatus
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 from .port_status import PORT, parse_disable_reason

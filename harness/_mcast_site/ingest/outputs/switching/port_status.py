@@ -7,13 +7,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
-from multicast_harness._internal.facts.switch_state import (
-    PortCounters,
-    PortState,
-    PortStatus,
-)
-from multicast_harness._internal.secrets import redact
+from _mcast.secrets import redact
+from _mcast_site.facts.disable_reasons import DISABLE_REASONS
+from _mcast_site.facts.switch_state import PortCounters, PortState, PortStatus
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

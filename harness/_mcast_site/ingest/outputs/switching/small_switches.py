@@ -7,13 +7,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import (
-    Family,
-    GroupReported,
-    Members,
-    RouterPorts,
-    Snooping,
-)
+from _mcast_site.facts import Family, GroupReported, Members, RouterPorts, Snooping
 from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float
 from ..base.text import Line
 

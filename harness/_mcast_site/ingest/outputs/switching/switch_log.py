@@ -11,15 +11,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.observation import Place
-from multicast_harness._internal.facts.switch_state import (
-    PortState,
-    SwitchEvent,
-    SwitchEventKind,
-    SwitchLog,
-    SwitchTime,
-)
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.switch_state import PortState, SwitchEvent, SwitchEventKind, SwitchLog, SwitchTime
 from ..base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
 from ..base.output_format import ParseContext, define_format
 from ..base.symptoms import is_alarming, is_prose

@@ -4,11 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.switch_state import (
-    SwitchClock,
-    SwitchTime,
-    SwitchUptime,
-)
+from _mcast_site.facts.switch_state import SwitchClock, SwitchTime, SwitchUptime
 from ..base.calendar import parse_zone_s
 from ..base.output_format import NEVER, ParseContext, define_format
 from ..cluster.logs.headers import DEVICE_TIME, LogClock, device_minute

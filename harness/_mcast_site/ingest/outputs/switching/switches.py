@@ -10,15 +10,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts import (
-    Family,
-    Members,
-    NoQuerier,
-    Place,
-    QuerierSeen,
-    RouterPorts,
-    Snooping,
-)
+from _mcast_site.facts import Family, Members, NoQuerier, Place, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format, parse_float
 from ..base.text import Line
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.switch_state import SystemMtu
+from _mcast_site.facts.switch_state import SystemMtu
 from ..base.output_format import ParseContext, define_format
 
 _SIZE = r"^(?P<kind>System|System Jumbo|System Alternate|Routing) MTU size is (?P<size>\d{3,5}) bytes"

@@ -10,14 +10,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.facts import (
-    Family,
-    Members,
-    NoQuerier,
-    QuerierSeen,
-    RouterPorts,
-    Snooping,
-)
+from _mcast_site.facts import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import (
     ADDRESS,
     IGMP_COMMAND,

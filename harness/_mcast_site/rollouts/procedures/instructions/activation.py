@@ -10,10 +10,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import assert_never
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
-from multicast_harness._internal.site.hosts import BRIDGE_PORT, HostRoute
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.host_settings.interfaces import ActiveInterface
+from _mcast_site.model.hosts import BRIDGE_PORT, HostRoute
 from ..ordering.kernel_state import (
     BOND_RESTART_DEFAULTS,
     BOND_RESTART_OPTIONS,

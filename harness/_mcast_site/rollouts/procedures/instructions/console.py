@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.access import nodes_without_ssh
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.needs.access import nodes_without_ssh
+from _mcast_site.changes.needs.state import SiteState
 from .model import CommandBlock
 
 

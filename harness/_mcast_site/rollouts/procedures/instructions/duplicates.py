@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.needs.state import ForeignAddress
+from _mcast_site.changes.needs.state import ForeignAddress
 from ..ordering.steps import StepAction, StepTransition
 from .files import quote
 from .model import CommandBlock, Instructions, manual_block

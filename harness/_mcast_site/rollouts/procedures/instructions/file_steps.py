@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.site.host_files import HostFile
+from _mcast_site.model.host_files import HostFile
 from .files import (
     FileChange,
     change_lines,

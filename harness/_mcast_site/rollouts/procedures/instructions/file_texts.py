@@ -15,14 +15,7 @@ from itertools import zip_longest
 from pathlib import PurePosixPath
 from typing import NamedTuple
 
-from multicast_harness._internal.secrets import (
-    FILE_FORMATS,
-    HIDDEN,
-    redact,
-    redact_file,
-    redact_rules,
-    redact_settings,
-)
+from _mcast.secrets import FILE_FORMATS, HIDDEN, redact, redact_file, redact_rules, redact_settings
 
 NO_SETTING = "^[^!-~]*([#;]|$)"
 """Matches a blank line or a comment, in Python and in awk."""

@@ -16,8 +16,8 @@ from dataclasses import dataclass, replace
 from difflib import unified_diff
 from functools import cached_property
 
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.terminal import replace_unprintable
+from _mcast.secrets import HIDDEN
+from _mcast.terminal import replace_unprintable
 from . import file_functions as functions
 from .file_texts import (
     FileLine,

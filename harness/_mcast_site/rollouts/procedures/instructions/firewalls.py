@@ -13,20 +13,16 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
-    ConfigFile,
-    InvalidFileError,
-    parse_file,
-)
-from multicast_harness._internal.ingest.edited_archives import saves_live_rules
-from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL
-from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
-from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
-from multicast_harness._internal.secrets import HIDDEN, redact_rules
-from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.ufw_files import UFW_FILES
+from _mcast.secrets import HIDDEN, redact_rules
+from _mcast_site.ingest.configs.linux.firewalld_files import ConfigFile, InvalidFileError, parse_file
+from _mcast_site.ingest.edited_archives import saves_live_rules
+from _mcast_site.ingest.included_rules import INCLUDED_FILE
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL
+from _mcast_site.ingest.node_firewalls import FirewallFiles
+from _mcast_site.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
+from _mcast_site.model.firewall import Table
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.ufw_files import UFW_FILES
 from ..ordering.proxmox import writing_node
 from ..ordering.steps import StepTransition
 from .cluster.firewall_service import NFTABLES_SERVICE, FirewallService, firewall_service

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
-from multicast_harness._internal.site.hosts import HostRoute
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.host_settings.interfaces import ActiveInterface
+from _mcast_site.model.hosts import HostRoute
+from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, vlans
 from ..ordering.kernel_state import NetworkChange, has_new_mtu
 from .files import quote
 from .model import ShellFunction

@@ -6,16 +6,12 @@ import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
-from multicast_harness._internal.ingest.site_network.hosts import Host, RecordedFault
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.linux_commands import HANDLE
-from multicast_harness._internal.site.openings import parse_insertion
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    Subject,
-    Verb,
-    parse_kernel_command,
-)
+from _mcast.config.linux_commands import HANDLE
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
+from _mcast_site.ingest.site_network.hosts import Host, RecordedFault
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.openings import parse_insertion
+from _mcast_site.model.scripts.kernel_commands import Subject, Verb, parse_kernel_command
 from ..ordering.kernel_state import NetworkChange
 from .file_steps import Loading, file_instructions
 from .kernel_checks import kernel_checks, lacks, shows

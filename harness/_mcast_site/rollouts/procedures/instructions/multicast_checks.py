@@ -9,8 +9,8 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery, ReceivedQueries
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.multicast import MulticastDelivery, ReceivedQueries
 from ..ordering.assessments import assessment_of
 from ..ordering.steps import StepAction, StepTransition
 from .cluster.checks import WAIT_S, await_block, recovery_limit_s

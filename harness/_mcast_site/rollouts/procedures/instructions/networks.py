@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
-from multicast_harness._internal.text import join_names
+from _mcast.config.etc_hosts import HOSTS_FILE
+from _mcast.text import join_names
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.live_commands import LIVE_NETWORK
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.devices import Device
 from ..ordering.kernel_state import NetworkChange
 from ..ordering.restarts import NetworkTool, Restarts, decide_restarts, usual_tool
 from ..ordering.steps import StepTransition

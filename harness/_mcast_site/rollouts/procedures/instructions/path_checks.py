@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.tracer import Tracer
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, PhysicalUplink
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.devices import STANDARD_MTU
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.delivery import Connection, Health
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.tracer import Tracer
+from _mcast_site.ingest.site_network.hosts import Bundling, Host, PhysicalUplink
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import STANDARD_MTU
 from ..ordering.steps import StepAction, StepTransition
 from ..ordering.transients import list_phases
 from .cluster.checks import LONG_WAIT_S, WAIT_S, await_block

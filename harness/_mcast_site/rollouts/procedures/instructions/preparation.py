@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.access import nodes_without_ssh
+from _mcast_site.changes.needs.access import nodes_without_ssh
 from ..ordering.steps import StepAction, StepTransition, perform
 from .model import CommandBlock
 from .networks import split_host_change

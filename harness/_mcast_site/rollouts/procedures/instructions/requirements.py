@@ -9,8 +9,8 @@ from __future__ import annotations
 import shlex
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.needs.switching import PortKey
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.needs.switching import PortKey
 
 _PING_HEADERS = {4: 28, 6: 48}
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from multicast_harness._internal.changes.needs.state import SiteState
+from _mcast_site.changes.needs.state import SiteState
 from ..ordering.assessments import assessment_of
 from ..ordering.steps import Operation, StepAction, StepTransition, perform
 from .cluster import (

@@ -6,18 +6,16 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import (
-    changed_multicast_keys,
-)
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.needs.switching import ActivePort
-from multicast_harness._internal.emit.effects import platform_of
-from multicast_harness._internal.emit.model import ChangeKind, OutageScope, StateCheck
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.site_network.hosts import Bundling
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.devices import Device, vlan_subject
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.change_check.switches.multicast_settings import changed_multicast_keys
+from _mcast_site.changes.needs.state import SiteState, link_addresses
+from _mcast_site.changes.needs.switching import ActivePort
+from _mcast_site.emit.effects import platform_of
+from _mcast_site.emit.model import ChangeKind, OutageScope, StateCheck
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.ingest.site_network.hosts import Bundling
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import Device, vlan_subject
 from ..ordering.assessments import assessment_of
 from ..ordering.switch_effects import applied_effects, switch_outages
 from ..ordering.transients import port_vlans

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.differences import (
+from _mcast.text import join_names
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.emit import data
+from _mcast_site.emit.differences import (
     ALL_LINKS,
     Check,
     Script,
@@ -19,9 +20,8 @@ from multicast_harness._internal.emit.differences import (
     tentative_minutes,
     write_change,
 )
-from multicast_harness._internal.emit.model import OutageScope, SwitchEffect
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.text import join_names
+from _mcast_site.emit.model import OutageScope, SwitchEffect
+from _mcast_site.ingest.site_network.switches import SiteSwitch
 from ..ordering.assessments import assessment_of
 from ..ordering.multicast_templates import SESSIONS, multicast_steps
 from ..ordering.steps import StepTransition

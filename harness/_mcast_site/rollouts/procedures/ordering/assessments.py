@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.changes.needs.state import SiteState
+from _mcast_site.changes.needs.assessment import Assessment, NeedResult
+from _mcast_site.changes.needs.state import SiteState
 
 
 @lru_cache(maxsize=128)

@@ -5,8 +5,8 @@ A file may repeat or respell a header. That is not a change, and removing the he
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.change_check.line_diff import indented_contexts
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from _mcast_site.changes.change_check.line_diff import indented_contexts
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
 
 _Path = tuple[str, ...]
 

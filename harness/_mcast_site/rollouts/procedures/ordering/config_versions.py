@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.site.cluster import ClusterConfig
+from _mcast.config.cluster import ClusterConfig
 
 
 def version_number(config: ClusterConfig) -> int:

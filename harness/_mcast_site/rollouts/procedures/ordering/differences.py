@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import lru_cache
 
-from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.emit.differences import settings_differ, supports
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.scenario.cluster_config.editing import file_text
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import Port, vlan_subject
-from multicast_harness._internal.site.host_files import files_differ
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from _mcast.config.cluster import ClusterConfig
+from _mcast.scenario.cluster_config.editing import file_text
+from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.emit.differences import settings_differ, supports
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import Port, vlan_subject
+from _mcast_site.model.host_files import files_differ
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from .switch_effects import restarted_ports
 from .switch_settings import ChangedLine, changed_lines, changed_ports, settings_to_change
 

@@ -7,26 +7,19 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.needs.ignored_lines import stanza_of
-from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
-from multicast_harness._internal.ingest.live_commands import is_covered
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.secrets import HIDDEN, redact_rules
-from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
-from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
-from multicast_harness._internal.site.host_settings.options import ARP_MONITOR
-from multicast_harness._internal.site.hosts import BRIDGE_PORT
-from multicast_harness._internal.site.scripts.kernel_commands import (
-    KernelCommand,
-    Subject,
-    Verb,
-)
-from multicast_harness._internal.site.scripts.startup_lines import (
-    is_sysctl_file,
-    parse_startup_file,
-)
+from _mcast.secrets import HIDDEN, redact_rules
+from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.changes.needs.ignored_lines import stanza_of
+from _mcast_site.ingest.configs.hooks import hooks_by_line
+from _mcast_site.ingest.live_commands import is_covered
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.host_settings.defaults import KERNEL_DEFAULTS
+from _mcast_site.model.host_settings.interfaces import ActiveInterface
+from _mcast_site.model.host_settings.options import ARP_MONITOR
+from _mcast_site.model.hosts import BRIDGE_PORT
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast_site.model.scripts.startup_lines import is_sysctl_file, parse_startup_file
 
 BOND_RESTART_DEFAULTS = {
     option: KERNEL_DEFAULTS["bond"][option] for option in ("lacp_rate", "xmit_hash_policy", "min_links")

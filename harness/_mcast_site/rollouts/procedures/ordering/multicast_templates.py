@@ -7,18 +7,16 @@ from __future__ import annotations
 
 from functools import lru_cache
 
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import (
-    changed_multicast_keys,
-)
-from multicast_harness._internal.emit.changes import profile_defaults
-from multicast_harness._internal.emit.effects import platform_of
-from multicast_harness._internal.emit.settings import Settings, settings_of
-from multicast_harness._internal.emit.steps import ChangeStep, steps_between
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.scenario.sections.switches import Switch as ScenarioSwitch
-from multicast_harness._internal.site.devices import Device
+from _mcast.scenario.profiles import load
+from _mcast.scenario.sections.switches import Switch as ScenarioSwitch
+from _mcast_site.changes.change_check.switches.multicast_settings import changed_multicast_keys
+from _mcast_site.emit.changes import profile_defaults
+from _mcast_site.emit.effects import platform_of
+from _mcast_site.emit.settings import Settings, settings_of
+from _mcast_site.emit.steps import ChangeStep, steps_between
+from _mcast_site.ingest.draft.switches.settings import vlan_settings
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import Device
 
 SESSIONS = {"fastiron": (("configure terminal",), ("end",)), "fastpath": ((), ())}
 """The commands before and after the templates of each platform. Those of FASTPATH change modes themselves."""

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.line_diff import REHEARSAL_REMEDY, Downtime, Unverified
-from multicast_harness._internal.changes.change_check.needs_check import OrderFindings
-from multicast_harness._internal.changes.needs.reloading import fixed_changes
-from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.change_check.line_diff import REHEARSAL_REMEDY, Downtime, Unverified
+from _mcast_site.changes.change_check.needs_check import OrderFindings
+from _mcast_site.changes.needs.reloading import fixed_changes
+from _mcast_site.changes.needs.state import SiteState, is_same_config
 from .assessments import assessment_of
 from .differences import switch_differs
 from .reconvergence import reconvergence_assumptions

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.switching import Outage
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.switching import Outage
 from .assessments import assessment_of
 from .steps import StepTransition
 from .transients import TransientPhase, list_phases, spare_time_s

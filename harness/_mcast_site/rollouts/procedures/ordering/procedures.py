@@ -5,19 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    is_same_config,
-    link_addresses,
-)
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.cluster_config.editing import (
-    with_link,
-    with_version,
-    without_device,
-)
-from multicast_harness._internal.site.cluster import MAX_LINKS, ClusterConfig, Transport
+from _mcast.config.cluster import MAX_LINKS, ClusterConfig, Transport
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.cluster_config.editing import with_link, with_version, without_device
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config, link_addresses
 from . import differences, proxmox
 from .assessments import assessment_of
 from .config_versions import is_newer

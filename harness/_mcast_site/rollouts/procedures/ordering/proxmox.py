@@ -8,15 +8,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.service_files import CEPH_CONF
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    is_same_config,
-)
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.text import join_names
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.text import join_names
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.service_files import CEPH_CONF
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config
 from .assessments import assessment_of
 from .config_versions import is_newer
 

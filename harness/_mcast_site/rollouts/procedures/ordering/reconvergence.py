@@ -14,23 +14,20 @@ from itertools import chain
 
 import networkx as nx
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import ActivePort, Outage, PortKey
-from multicast_harness._internal.ingest.configs.base.line_scope import ports_of
-from multicast_harness._internal.ingest.configs.switches.spanning_tree.election import (
-    ElectionSetting,
-    election_settings,
-)
-from multicast_harness._internal.ingest.draft.port_usage import trunks_to_unknown_devices
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
-from multicast_harness._internal.site.tree_settings import TreeProtocol
-from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.config.tree_timers import FORWARD_DELAY_S
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import ActivePort, Outage, PortKey
+from _mcast_site.ingest.configs.base.line_scope import ports_of
+from _mcast_site.ingest.configs.switches.spanning_tree.election import ElectionSetting, election_settings
+from _mcast_site.ingest.draft.port_usage import trunks_to_unknown_devices
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import STAND_IN
+from _mcast_site.model.port_index import PortIndex, member_vlans
+from _mcast_site.model.port_trees import port_tree, switch_protocol
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
+from _mcast_site.model.tree_settings import TreeProtocol
 from .possible_outages import may_lose_quorum
 from .steps import StepTransition
 from .switch_settings import moving_lines

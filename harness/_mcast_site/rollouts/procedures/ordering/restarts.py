@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property, lru_cache
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.cluster import Program
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES, Tool
+from _mcast.config.cluster import Program
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.host_settings.tools import TOOL_CHOICES, Tool
 from .kernel_state import NetworkChange
 
 

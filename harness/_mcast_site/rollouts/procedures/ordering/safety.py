@@ -6,10 +6,10 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.membership import ClusterMembership
-from multicast_harness._internal.changes.needs.state import link_addresses
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.membership import ClusterMembership
+from _mcast_site.changes.needs.state import link_addresses
 from .assessments import assessment_of
 from .restarts import decide_restarts
 from .steps import StepAction, StepTransition, perform_in_turn

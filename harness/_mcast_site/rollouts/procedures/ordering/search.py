@@ -10,16 +10,12 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.reloading import reload_rejection, reloaded
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    is_same_config,
-)
-from multicast_harness._internal.scenario.cluster_config.editing import with_version
-from multicast_harness._internal.site.cluster import ClusterConfig
+from _mcast.config.cluster import ClusterConfig
+from _mcast.scenario.cluster_config.editing import with_version
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.reloading import reload_rejection, reloaded
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config
 from . import differences, proxmox
 from .assessments import assessment_of
 from .config_versions import is_newer

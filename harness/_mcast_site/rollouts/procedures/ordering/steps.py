@@ -7,14 +7,10 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from itertools import groupby
 
-from multicast_harness._internal.changes.needs.reloading import (
-    fixed_changes,
-    reload_rejection,
-    reloaded,
-)
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.scenario.cluster_config.editing import with_version
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.scenario.cluster_config.editing import with_version
+from _mcast_site.changes.needs.reloading import fixed_changes, reload_rejection, reloaded
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes
 from . import proxmox
 from .assessments import assessment_of
 from .config_versions import version_number

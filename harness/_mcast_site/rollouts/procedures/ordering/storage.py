@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache
 
-from multicast_harness._internal.changes.change_check.cluster_needs import storage_paths, storage_servers
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
-from multicast_harness._internal.changes.needs.end_state.subnets import Subnets, configured_nodes
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.net.wire.membership import Address
+from _mcast_site.changes.change_check.cluster_needs import storage_paths, storage_servers
+from _mcast_site.changes.needs.assessment import Assessment, NeedResult
+from _mcast_site.changes.needs.delivery import Connection, ConnectionOutcome, Health
+from _mcast_site.changes.needs.end_state.gateways import Gateways
+from _mcast_site.changes.needs.end_state.subnets import Subnets, configured_nodes
+from _mcast_site.changes.needs.state import SiteState
 from .assessments import assessment_of
 from .steps import StepTransition
 

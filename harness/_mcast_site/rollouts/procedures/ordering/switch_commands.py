@@ -12,17 +12,17 @@ from functools import cached_property
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.emit.differences import (
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.emit.differences import (
     Script,
     alternative_scripts,
     intermediate_configurations,
     write_change,
 )
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.switches import SiteSwitch
 from .assessments import assessment_of
 from .safety import Harm
 from .steps import RolloutStep, StepAction, StepTransition, perform

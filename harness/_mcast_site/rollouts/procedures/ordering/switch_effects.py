@@ -6,14 +6,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
 
-from multicast_harness._internal.changes.change_check.switches.port_delays import restart_reason
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import ActivePort, PortKey
-from multicast_harness._internal.emit.effects import EffectTable
-from multicast_harness._internal.emit.model import OutageScope, SwitchEffect
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.port_trees import port_tree
-from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S
+from _mcast.config.tree_timers import FORWARD_DELAY_S
+from _mcast_site.changes.change_check.switches.port_delays import restart_reason
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import ActivePort, PortKey
+from _mcast_site.emit.effects import EffectTable
+from _mcast_site.emit.model import OutageScope, SwitchEffect
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.port_trees import port_tree
 from .switch_settings import moving_lines
 
 End = tuple[str, str]

@@ -11,22 +11,22 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from multicast_harness._internal.changes.change_check.line_diff import (
+from _mcast.secrets import HIDDEN
+from _mcast_site.changes.change_check.line_diff import (
     SettingChange,
     changed_settings,
     ignored_lines,
     indented_contexts,
 )
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import is_multicast_change
-from multicast_harness._internal.changes.needs.state import ByIdentity
-from multicast_harness._internal.ingest.configs.base.classify import is_negated
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.devices import Port, vlan_subject
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from _mcast_site.changes.change_check.switches.multicast_settings import is_multicast_change
+from _mcast_site.changes.needs.state import ByIdentity
+from _mcast_site.ingest.configs.base.classify import is_negated
+from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import Port, vlan_subject
+from _mcast_site.model.port_index import member_vlans, untagged_vlan
+from _mcast_site.model.vlan_ranges import format_ranges
 from .block_headers import shared_headers
 
 VERBS = {"added": "Add", "removed": "Remove", "moved": "Move"}

@@ -9,16 +9,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    is_same_config,
-)
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.scenario.cluster_config.editing import with_version
-from multicast_harness._internal.scenario.source import duration
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.names import match_device_name
+from _mcast.config.cluster import ClusterConfig
+from _mcast.name_matching import format_names
+from _mcast.scenario.cluster_config.editing import with_version
+from _mcast.scenario.source import duration
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config
+from _mcast_site.model.names import match_device_name
 from . import differences
 from .config_versions import version_number
 from .steps import Operation, RolloutStep, StepAction

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, changed_settings
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.devices import vlan_subject
-from multicast_harness._internal.site.vlan_ranges import format_ranges
-from multicast_harness._internal.text import abbreviate, count, join_names
+from _mcast.text import abbreviate, count, join_names
+from _mcast_site.changes.change_check.line_diff import SettingChange, changed_settings
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.model.devices import vlan_subject
+from _mcast_site.model.vlan_ranges import format_ranges
 from .steps import StepAction, StepTransition
 from .switch_settings import VERBS, changed_ports, moving_lines, port_changes, quote_in_context
 

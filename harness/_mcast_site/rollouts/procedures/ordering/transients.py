@@ -6,13 +6,13 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import Outage, PortKey
-from multicast_harness._internal.emit.model import BRIEF_INTERRUPTION_S, SWITCH_RESTART_S
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.hosts import OVS_INTERNAL
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import Outage, PortKey
+from _mcast_site.emit.model import BRIEF_INTERRUPTION_S, SWITCH_RESTART_S
+from _mcast_site.ingest.site_network.hosts import Bundling, Host
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.hosts import OVS_INTERNAL
 from .restarts import decide_restarts
 from .steps import StepTransition
 from .switch_effects import SwitchOutages, ends_of, switch_outages

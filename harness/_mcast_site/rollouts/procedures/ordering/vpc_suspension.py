@@ -8,18 +8,18 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.switches.vpc_consistency import (
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.change_check.switches.vpc_consistency import (
     Parameters,
     consistency_parameters,
     differing,
 )
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import Outage, PortKey
-from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import Outage, PortKey
+from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Card
+from _mcast_site.model.devices import Port
+from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from .possible_outages import may_lose_quorum
 from .steps import StepTransition, perform_in_turn
 

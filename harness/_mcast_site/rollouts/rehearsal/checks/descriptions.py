@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.rollouts.procedures.instructions import requirements
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, CommandKind
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.text import count
+from _mcast.text import count
+from _mcast_site.changes.needs.assessment import NeedResult
+from _mcast_site.changes.needs.catalogue import QUORUM
+from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.rollouts.procedures.instructions import requirements
+from _mcast_site.rollouts.procedures.instructions.model import CommandBlock, CommandKind
 
 
 def describe_check(block: CommandBlock, needs: Mapping[str, NeedResult]) -> Iterator[str]:

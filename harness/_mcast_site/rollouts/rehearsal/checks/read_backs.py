@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_interface
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange, has_new_mtu
-from multicast_harness._internal.rollouts.procedures.ordering.restarts import Restarts, decide_restarts
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
+from _mcast_site.rollouts.procedures.ordering.kernel_state import NetworkChange, has_new_mtu
+from _mcast_site.rollouts.procedures.ordering.restarts import Restarts, decide_restarts
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 
 
 def lost_settings(name: str, transition: StepTransition) -> Iterator[str]:

@@ -8,15 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import assert_never
 
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.changes.needs.state import cluster_nodes
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.live_ports import PortStatus
-from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import (
+from _mcast.net.wire.membership import Address
+from _mcast.plan.types.live_ports import PortStatus
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.multicast import MulticastDelivery
+from _mcast_site.changes.needs.state import cluster_nodes
+from _mcast_site.ingest.site_network.hosts import Host
+from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.rollouts.procedures.instructions.model import Instructions
+from _mcast_site.rollouts.procedures.instructions.requirements import (
     CardRequirement,
     DaemonRequirement,
     NeedRequirement,
@@ -28,8 +28,8 @@ from multicast_harness._internal.rollouts.procedures.instructions.requirements i
     SnoopingRequirement,
     VotesRequirement,
 )
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.transients import port_vlans
+from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of
+from _mcast_site.rollouts.procedures.ordering.transients import port_vlans
 from ..observation import StepResult
 from .read_backs import lost_settings
 

@@ -8,12 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.cablings.open_links import End, FreePort
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
-
+from _mcast_site.changes.needs.cablings.open_links import End, FreePort
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.load import Site
+from _mcast_site.ingest.site_network.wiring import STAND_IN, Card
 from support.sites.editing import Edit, append, sub, write
 from support.sites.pasted_sessions import status
 from tests.unit.changes.needs.three_nodes import (

@@ -1,8 +1,8 @@
 """The cablings that differ from the chosen cabling, and that a change is therefore evaluated with."""
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
 
+from _mcast_site.changes.needs.assessment import Assessment
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.cablings.snooping import (
+
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.cablings.snooping import (
     advice_for_working_site,
     question_about_flooding,
     question_about_snooping,
 )
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import (
+from _mcast_site.changes.needs.cablings.stated_multicast import (
     lost_connections,
     multicast_members,
     new_obstacle_to_unknown_querier,
@@ -17,8 +18,7 @@ from multicast_harness._internal.changes.needs.cablings.stated_multicast import 
     vlans_to_flood,
     with_stated_multicast,
 )
-from multicast_harness._internal.site_options import MULTICAST_LOST, MULTICAST_WORKS
-
+from _mcast_site.site_options import MULTICAST_LOST, MULTICAST_WORKS
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -1,8 +1,8 @@
 """The cabling that is chosen for OLD if the evidence does not identify all ports."""
 
 import pytest
-from multicast_harness._internal.ingest.site_network.wiring import Card
 
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

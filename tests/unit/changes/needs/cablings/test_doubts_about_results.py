@@ -3,16 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings import doubts
-from multicast_harness._internal.changes.needs.cablings.doubts import (
-    CablingDoubt,
-    Evaluation,
-    find_cabling_doubt,
-)
-from multicast_harness._internal.site_options import MULTICAST_LOST
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.cablings import doubts
+from _mcast_site.changes.needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
+from _mcast_site.site_options import MULTICAST_LOST
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -3,13 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.cablings.doubts import (
-    CablingDoubt,
-    Evaluation,
-    find_cabling_doubt,
-)
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
 
+from _mcast_site.changes.needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
+from _mcast_site.changes.needs.cablings.search import Cablings
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -3,16 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.cablings.fault_conditions import (
-    choose_conditions,
-    with_conditions,
-)
-from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import lost_connections
-from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
-from multicast_harness._internal.site_options import MULTICAST_LOST
 
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.cablings.fault_conditions import choose_conditions, with_conditions
+from _mcast_site.changes.needs.cablings.search import Cablings
+from _mcast_site.changes.needs.cablings.stated_multicast import lost_connections
+from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
+from _mcast_site.site_options import MULTICAST_LOST
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -3,9 +3,9 @@
 from ipaddress import ip_network
 
 import pytest
-from multicast_harness._internal.changes.needs.cablings.open_links import OpenLinks
-from multicast_harness._internal.ingest.site_network.wiring import Card
 
+from _mcast_site.changes.needs.cablings.open_links import OpenLinks
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -1,9 +1,9 @@
 """Which ports the needs can tell apart, and which of them lose traffic during a change."""
 
 import pytest
-from multicast_harness._internal.changes.needs.cablings.open_links import OpenLinks
-from multicast_harness._internal.changes.needs.cablings.port_history import PortHistory
 
+from _mcast_site.changes.needs.cablings.open_links import OpenLinks
+from _mcast_site.changes.needs.cablings.port_history import PortHistory
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (

@@ -1,10 +1,8 @@
 """Access lists on a trunk behind which the unknown querier of a multicast cluster may be."""
 
 import pytest
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import (
-    new_obstacle_to_unknown_querier,
-)
 
+from _mcast_site.changes.needs.cablings.stated_multicast import new_obstacle_to_unknown_querier
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import acl, add_to_port, combined, firewall, port, transport, trunk

@@ -1,19 +1,11 @@
 """The assumptions about packet sizes, filters, network tools and spanning trees that a change needs."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.limits import (
-    limit_assumptions,
-    root_timers_assumption,
-)
 
+from _mcast_site.changes.needs.end_state.limits import limit_assumptions, root_timers_assumption
 from support.sites.editing import append, sub, write
 from support.tables import row
-from tests.unit.changes.needs.end_state.site_edits import (
-    N3,
-    N3_JOINS,
-    device,
-    stanza,
-)
+from tests.unit.changes.needs.end_state.site_edits import N3, N3_JOINS, device, stanza
 from tests.unit.changes.needs.three_nodes import (
     JUMBO_SWITCH,
     N3_ON_SECOND_SWITCH,

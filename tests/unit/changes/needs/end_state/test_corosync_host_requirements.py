@@ -1,12 +1,9 @@
 """The needs ``ring-names``, ``own-token`` and ``memberships`` (docs/reference/needs.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.corosync_hosts import (
-    name_outcomes,
-    own_token_outcomes,
-)
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
 
+from _mcast_site.changes.needs.end_state.corosync_hosts import name_outcomes, own_token_outcomes
+from _mcast_site.changes.needs.end_state.results import end_state_needs
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import N3_JOINS

@@ -1,8 +1,8 @@
 """When a change may cut off the DHCP server or the IPv6 router of a node."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.leases import default_slaac_limits, lease_limits
 
+from _mcast_site.changes.needs.end_state.leases import default_slaac_limits, lease_limits
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (

@@ -1,8 +1,8 @@
 """Which switch ports may lead to a device that is not in the input."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 
+from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
 from support.sites.editing import append, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import SERVER, device

@@ -1,8 +1,8 @@
 """Whether the switches connect a node to its gateway (docs/reference/needs.md, "Addresses")."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
 
+from _mcast_site.changes.needs.end_state.gateways import Gateways
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (

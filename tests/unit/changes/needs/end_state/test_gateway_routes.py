@@ -1,8 +1,8 @@
 """Whether the routes and addresses of a node suit its gateways (docs/reference/needs.md, "Addresses")."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
 
+from _mcast_site.changes.needs.end_state.gateways import Gateways
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (

@@ -1,9 +1,9 @@
 """How the bridges connect guests to the VLANs (docs/reference/needs.md, "Guests and storage")."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import GuestVlans, has_internal_name
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
 
+from _mcast_site.changes.needs.end_state.guest_vlans import GuestVlans, has_internal_name
+from _mcast_site.changes.needs.end_state.results import end_state_needs
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (

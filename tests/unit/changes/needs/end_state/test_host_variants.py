@@ -1,22 +1,13 @@
 """A host may end in another state than a boot with the assumed network tool gives."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.host_behaviour import (
-    reload_assumptions,
-    tolerated_mtu_races,
-)
-from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
 
+from _mcast_site.changes.needs.end_state.host_behaviour import reload_assumptions, tolerated_mtu_races
+from _mcast_site.changes.needs.end_state.limits import limit_assumptions
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import ALL, N3, N3_JOINS, bridged, stanza, without_port
-from tests.unit.changes.needs.three_nodes import (
-    JUMBO_SWITCH,
-    WITHOUT_N3,
-    add_to_card,
-    combined,
-    interfaces,
-)
+from tests.unit.changes.needs.three_nodes import JUMBO_SWITCH, WITHOUT_N3, add_to_card, combined, interfaces
 
 SOURCE = "corosync.conf"
 TWO_OPTIONS = bridged(ALL, "eno2", "br0", "bridge-mcsnoop 0", "bridge-mcqi 6000")

@@ -1,9 +1,9 @@
 """The need ``mlag``: the two switches of a node's bond must act as one (docs/reference/needs.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.mlag_pairs import mlag_outcomes, tagging_outcomes
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
 
+from _mcast_site.changes.needs.end_state.mlag_pairs import mlag_outcomes, tagging_outcomes
+from _mcast_site.changes.needs.end_state.results import end_state_needs
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import N3, stanza

@@ -3,13 +3,9 @@
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs, subnet_routes
-from multicast_harness._internal.changes.needs.end_state.subnets import (
-    Subnets,
-    configured_hosts,
-    configured_nodes,
-)
 
+from _mcast_site.changes.needs.end_state.results import end_state_needs, subnet_routes
+from _mcast_site.changes.needs.end_state.subnets import Subnets, configured_hosts, configured_nodes
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (

@@ -3,14 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.end_state.disabled_ipv6 import disabled_ipv6_limits
-from multicast_harness._internal.changes.needs.end_state.unstarted_interfaces import (
-    unstarted_interface_limits,
-)
-from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.scripts.kernel_commands import parse_shell_line, sysctl_assignment
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.end_state.disabled_ipv6 import disabled_ipv6_limits
+from _mcast_site.changes.needs.end_state.unstarted_interfaces import unstarted_interface_limits
+from _mcast_site.model.host_files import HostFile
+from _mcast_site.model.scripts.kernel_commands import parse_shell_line, sysctl_assignment
 from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import ALL, N3, N3_JOINS, ipv6, stanza, static_keyfile

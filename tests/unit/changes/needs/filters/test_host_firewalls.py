@@ -5,10 +5,10 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
 
+from _mcast.net.protocols.firewall.packet import UDP, VRRP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import (

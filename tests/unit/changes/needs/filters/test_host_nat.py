@@ -4,11 +4,11 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome
-from multicast_harness._internal.changes.needs.filters.host_nat import with_nat
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
 
+from _mcast.net.protocols.firewall.packet import TCP, UDP
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection, ConnectionOutcome
+from _mcast_site.changes.needs.filters.host_nat import with_nat
 from support.sites.editing import append
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import nat

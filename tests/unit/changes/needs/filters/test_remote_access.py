@@ -3,21 +3,12 @@
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.filters.remote_access import (
-    client_access,
-    remote_access,
-    web_connection,
-)
-from multicast_harness._internal.site.devices import AclEntry
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.filters.remote_access import client_access, remote_access, web_connection
+from _mcast_site.model.devices import AclEntry
 from support.tables import row
-from tests.unit.changes.needs.filters.rule_sets import (
-    EDGE_ROUTER,
-    INNER_ROUTER,
-    denying,
-    drop,
-)
+from tests.unit.changes.needs.filters.rule_sets import EDGE_ROUTER, INNER_ROUTER, denying, drop
 from tests.unit.changes.needs.switch_fabrics import with_switch_edits
 from tests.unit.changes.needs.three_nodes import BROKEN, HEALTHY, UNKNOWN
 

@@ -4,10 +4,10 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.filters.routers import drops_from, router_drops
-from multicast_harness._internal.changes.needs.packets import first_packet
 
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.filters.routers import drops_from, router_drops
+from _mcast_site.changes.needs.packets import first_packet
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import EDGE_ROUTER, INNER_ROUTER, drop, router, rules

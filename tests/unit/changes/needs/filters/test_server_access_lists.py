@@ -4,19 +4,19 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.filters.access_lists import (
+
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.delivery import Connection
+from _mcast_site.changes.needs.filters.access_lists import (
     filters_by_path,
     interface_filters,
     list_denials,
     routed_filters,
     with_new_denials,
 )
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.ingest.site_network.wiring import Card
-
+from _mcast_site.changes.needs.flows import parse_named_flow
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import denying

@@ -1,13 +1,13 @@
 """The files that may close a firewall again at the next boot, after a change has opened it."""
 
 import pytest
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.hooks.returning_faults import returning_faults
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS
-from multicast_harness._internal.ingest.edited_archives import apply_edits
-from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL
 
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.hooks.returning_faults import returning_faults
+from _mcast_site.changes.needs.versions import resolve_versions
+from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS
+from _mcast_site.ingest.edited_archives import apply_edits
+from _mcast_site.ingest.live_commands import LIVE_FIREWALL
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import WITHOUT_SWITCH, archive

@@ -1,14 +1,10 @@
 """The state that the hooks and the boot scripts of a host can change."""
 
 import pytest
-from multicast_harness._internal.changes.needs.hooks.effects import (
-    hook_effects,
-    keeps_paths,
-    script_summaries,
-)
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS
-from multicast_harness._internal.site.scripts.kernel_commands import Subject, parse_kernel_command
 
+from _mcast_site.changes.needs.hooks.effects import hook_effects, keeps_paths, script_summaries
+from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS
+from _mcast_site.model.scripts.kernel_commands import Subject, parse_kernel_command
 from support.sites.editing import append, write
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import archive, state_of

@@ -3,11 +3,11 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.hooks.firewalls import HookedFirewall, HostFlow
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Direction, Packet
-from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.site.host_files import HostFile, startup_commands
 
+from _mcast.net.protocols.firewall.packet import TCP, UDP, Direction, Packet
+from _mcast.plan.types.devices import FirewallCommand
+from _mcast_site.changes.needs.hooks.firewalls import HookedFirewall, HostFlow
+from _mcast_site.model.host_files import HostFile, startup_commands
 from support.tables import row
 
 

@@ -1,15 +1,11 @@
 """The packets of the needs that only the old firewall of a host drops."""
 
 import pytest
-from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.hooks.firewalls import (
-    HookedFirewall,
-    loaded_rules,
-    opened_packets,
-)
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP, UDP
 
+from _mcast.net.protocols.firewall.packet import IGMP, TCP, UDP
+from _mcast_site.changes.needs.crossings import traced_routes
+from _mcast_site.changes.needs.hooks.firewalls import HookedFirewall, loaded_rules, opened_packets
+from _mcast_site.changes.needs.versions import resolve_versions
 from support.sites.editing import write
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import WITHOUT_SWITCH, archive

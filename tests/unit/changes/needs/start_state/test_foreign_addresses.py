@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.start_state.foreign_addresses import with_foreign_addresses
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.site.changes import AddressRemoval
 
+from _mcast_site.changes.needs.start_state.foreign_addresses import with_foreign_addresses
+from _mcast_site.ingest.bundles import InputFileError
+from _mcast_site.model.changes import AddressRemoval
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import archive, card, listings, neighbours
 

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.start_state.cluster_keys import ClusterKeys
 
+from _mcast_site.changes.needs.start_state.cluster_keys import ClusterKeys
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import archive, key_record, working_cards
 from tests.unit.changes.needs.three_nodes import NODES, totem

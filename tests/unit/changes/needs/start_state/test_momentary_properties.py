@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.start_state.intermittent_faults import momentary_properties
-from multicast_harness._internal.changes.needs.state import ForeignAddress, parse_address
-from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
-from multicast_harness._internal.site.scripts.kernel_commands import parse_kernel_command
 
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.start_state.intermittent_faults import momentary_properties
+from _mcast_site.changes.needs.state import ForeignAddress, parse_address
+from _mcast_site.ingest.site_network.hosts import RecordedFault, RecordedState
+from _mcast_site.model.scripts.kernel_commands import parse_kernel_command
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.health_patterns import format_properties, pattern

@@ -4,17 +4,17 @@ from dataclasses import replace
 from functools import cache
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.start_state import start_comparison
-from multicast_harness._internal.changes.needs.start_state.start_comparison import (
+
+from _mcast.analysis.verdicts.redundancy import DownLink
+from _mcast.assumptions import AssumptionCode
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.start_state import start_comparison
+from _mcast_site.changes.needs.start_state.start_comparison import (
     agrees_with_evidence,
     observed_pattern,
     start_mismatches,
 )
-from multicast_harness._internal.health.symptom import Symptom
-
+from _mcast_site.health.symptom import Symptom
 from support.sites.collected_sites import NO_CARRIER
 from support.sites.editing import sub
 from support.tables import row

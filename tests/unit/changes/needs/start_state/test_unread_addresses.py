@@ -3,8 +3,8 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.changes.needs.start_state.unread_addresses import find_unread_addresses
 
+from _mcast_site.changes.needs.start_state.unread_addresses import find_unread_addresses
 from support.sites.editing import write
 from support.tables import row
 from tests.unit.changes.needs.three_nodes import INTERFACES, NODES, interfaces

@@ -1,7 +1,8 @@
 """Which version of IGMP a kernel speaks, by its own table."""
 
 import pytest
-from multicast_harness._internal.engine.netns.hosts.failover_reports import igmp_version
+
+from _mcast.engine.netns.hosts.failover_reports import igmp_version
 
 TABLE = """\
 Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter

@@ -2,8 +2,8 @@
 
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.engine.netns.links.cabling import RELAY, Cabling
-from multicast_harness._internal.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
+from _mcast.engine.netns.links.cabling import RELAY, Cabling
+from _mcast.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
 
 SWITCHES = [SwitchSpec(name=name, mac="02:00:00:01:00:01") for name in ("sw1", "sw2")]
 

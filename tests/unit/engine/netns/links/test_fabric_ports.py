@@ -5,10 +5,11 @@ from __future__ import annotations
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.engine.netns.links.cabling import MAX_PORTS
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
-from multicast_harness._internal.errors import LabError
+
+from _mcast.engine.netns.links.cabling import MAX_PORTS
+from _mcast.engine.netns.links.fabric import Fabric
+from _mcast.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
+from _mcast.errors import LabError
 
 SWITCHES = [SwitchSpec(name=name, mac="02:00:00:01:00:01") for name in ("sw1", "sw2")]
 

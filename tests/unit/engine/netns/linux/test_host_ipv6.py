@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address, IPv6Address, IPv6Interface
 
-from multicast_harness._internal.engine.netns.linux import host_ipv6, sockets
-from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6
-from multicast_harness._internal.net.sockets.groups import sockaddr
-from multicast_harness._internal.net.wire import ipv6
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
+
+from _mcast.engine.netns.linux import host_ipv6, sockets
+from _mcast.engine.netns.linux.host_ipv6 import HostIPv6
+from _mcast.net.sockets.groups import sockaddr
+from _mcast.net.wire import ipv6
 
 HOST = HostIPv6(link_local=IPv6Address("fe80::12"), address=IPv6Address("fd77::12"), prefix_length=48)
 NODAD = 0x02

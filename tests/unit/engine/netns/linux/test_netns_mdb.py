@@ -5,15 +5,10 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.engine.netns.linux.mdb import (
-    Member,
-    MemberTable,
-    RouterKind,
-    RouterPort,
-    parse,
-)
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+
+from _mcast.engine.netns.linux.mdb import Member, MemberTable, RouterKind, RouterPort, parse
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 
 DUMP = bytes.fromhex(
     "a0000000560002000c0000003320000000000000020000005c0001002c000100280001000200000000000000ff0200000000"

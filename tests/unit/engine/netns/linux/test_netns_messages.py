@@ -6,12 +6,13 @@ from ipaddress import IPv4Address, IPv4Interface
 from typing import Any
 
 import pytest
-from multicast_harness._internal.engine.netns.linux import link_states, messages
-from multicast_harness._internal.engine.netns.linux.link_states import OperState, PortState
-from multicast_harness._internal.engine.netns.linux.messages import HostSettings, Template, VethEnd
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
 from pyroute2.netlink.rtnl.ifinfmsg import ifinfmsg
 from pyroute2.netlink.rtnl.ndmsg import ndmsg
+
+from _mcast.engine.netns.linux import link_states, messages
+from _mcast.engine.netns.linux.link_states import OperState, PortState
+from _mcast.engine.netns.linux.messages import HostSettings, Template, VethEnd
 
 PORT = VethEnd(index=107, name="p7", mac="02:00:00:00:01:07", mtu=1400)
 PEER = VethEnd(index=2, name="eth0", mac="02:00:00:00:00:07", mtu=9000)

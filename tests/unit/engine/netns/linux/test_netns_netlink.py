@@ -5,13 +5,9 @@ from __future__ import annotations
 import errno
 
 import pytest
-from multicast_harness._internal.engine.netns.linux import link_states, messages
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    NetlinkSocket,
-    RefusedError,
-    attributes,
-    split,
-)
+
+from _mcast.engine.netns.linux import link_states, messages
+from _mcast.engine.netns.linux.netlink import NetlinkSocket, RefusedError, attributes, split
 
 ABSENT_INDEX = 0x7FFFFFF0
 

@@ -6,7 +6,8 @@ import errno
 from collections.abc import Mapping
 
 import pytest
-from multicast_harness._internal.engine.netns.linux.userns import Read, explain_refusal, has_capabilities
+
+from _mcast.engine.netns.linux.userns import Read, explain_refusal, has_capabilities
 
 SWITCHED_OFF = {"/proc/sys/user/max_user_namespaces": "0\n"}
 DEBIAN = {"/proc/sys/kernel/unprivileged_userns_clone": "0\n"}

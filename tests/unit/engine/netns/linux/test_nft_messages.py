@@ -3,16 +3,6 @@
 import struct
 
 import pytest
-from multicast_harness._internal.engine.netns.linux import nft
-from multicast_harness._internal.engine.netns.linux.nft import (
-    NFPROTO_BRIDGE,
-    Base,
-    Cmp,
-    Hook,
-    Meta,
-    Regs,
-    SetKind,
-)
 from pyroute2.netlink.nfnetlink.nftsocket import (
     nft_chain_msg,
     nft_rule_msg,
@@ -20,6 +10,9 @@ from pyroute2.netlink.nfnetlink.nftsocket import (
     nft_set_msg,
     nft_table_msg,
 )
+
+from _mcast.engine.netns.linux import nft
+from _mcast.engine.netns.linux.nft import NFPROTO_BRIDGE, Base, Cmp, Hook, Meta, Regs, SetKind
 
 KIND = SetKind(name="members", key_length=22, key_type=41, byte_order=2)
 

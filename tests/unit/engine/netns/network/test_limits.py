@@ -3,9 +3,10 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.engine.netns.network.limits import refusals
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.engine.netns.network.limits import refusals
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: limits of a backend

@@ -1,7 +1,8 @@
 """A lab polls its storm guards frequently only if a host can forward frames."""
 
 import pytest
-from multicast_harness._internal.engine.netns.network.storm_guards import may_bridge_frames
+
+from _mcast.engine.netns.network.storm_guards import may_bridge_frames
 
 
 @pytest.mark.parametrize(

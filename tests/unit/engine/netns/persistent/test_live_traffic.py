@@ -3,8 +3,9 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
-from multicast_harness._internal.plan.build import build_all
+
+from _mcast.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
+from _mcast.plan.build import build_all
 
 SCENARIO = """\
 scenario: One stream

@@ -4,7 +4,8 @@ import errno
 from contextlib import nullcontext
 
 import pytest
-from multicast_harness._internal.engine.netns.sandbox import image_root
+
+from _mcast.engine.netns.sandbox import image_root
 
 
 def test_forbidden_pivot_root_names_the_docker_option(tmp_path, monkeypatch):

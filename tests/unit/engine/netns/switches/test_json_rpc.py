@@ -11,8 +11,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.switches.json_rpc import JsonRpc
-from multicast_harness._internal.errors import LabError
+
+from _mcast.engine.netns.switches.json_rpc import JsonRpc
+from _mcast.errors import LabError
 
 LIMIT_S = 5.0
 Serve = Callable[[socket.socket], None]

@@ -6,14 +6,14 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.engine.netns.switches import vswitchd
-from multicast_harness._internal.engine.netns.switches.open_vswitch import bridge_settings, parse_groups
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo
-from multicast_harness._internal.scenario.profiles import DataPlane
 
+from _mcast.engine.netns.switches import vswitchd
+from _mcast.engine.netns.switches.open_vswitch import bridge_settings, parse_groups
+from _mcast.errors import HostError
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.snooping_config import RelayTo
+from _mcast.scenario.profiles import DataPlane
 from support.fakes.factory import plan
 
 OLD = """\

@@ -4,7 +4,8 @@ import select
 import socket
 
 import pytest
-from multicast_harness._internal.engine.netns.workloads import batch_receive
+
+from _mcast.engine.netns.workloads import batch_receive
 
 
 @pytest.fixture

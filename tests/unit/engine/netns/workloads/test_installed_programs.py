@@ -4,18 +4,18 @@ import textwrap
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.engine.common.host_programs import ProgramRole
-from multicast_harness._internal.engine.netns.workloads import installed_programs
-from multicast_harness._internal.engine.netns.workloads.installed_programs import check_tools, command_line
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
-from multicast_harness._internal.site.cluster import Transport
 
+from _mcast.config.cluster import Transport
+from _mcast.engine.common.host_programs import ProgramRole
+from _mcast.engine.netns.workloads import installed_programs
+from _mcast.engine.netns.workloads.installed_programs import check_tools, command_line
+from _mcast.errors import HostError
+from _mcast.plan.build import build_all
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from support.scenarios.probe_tools import probe_tool
 
 SCENARIO = """\

@@ -3,20 +3,15 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.engine.common.probe_programs import KINDS
-from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerReceived,
-    JoinRequest,
-    OutputLine,
-    PeerStatistics,
-)
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
+from _mcast.engine.common.probe_programs import KINDS
+from _mcast.engine.netns.workloads.probe_output import ToolOutput
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.program import AnswerReceived, JoinRequest, OutputLine, PeerStatistics
+from _mcast.plan.types.implementations import Made
+from _mcast.plan.workloads.mcfirst import PlanMcfirst
+from _mcast.plan.workloads.omping import PlanOmping
+from _mcast.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from support.scenarios.probe_tools import probe_tool
 
 N1, N2 = IPv4Address("10.77.0.1"), IPv4Address("10.77.0.2")

@@ -10,9 +10,10 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.engine.netns.workloads.probe_process import ToolProcess
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.net.sockets.loop import Loop
+
+from _mcast.engine.netns.workloads.probe_process import ToolProcess
+from _mcast.errors import HostError
+from _mcast.net.sockets.loop import Loop
 
 pytestmark = pytest.mark.skipif(shutil.which("setpriv") is None, reason="needs setpriv (util-linux)")
 
@@ -125,8 +126,8 @@ def test_missing_program_raises_host_error(loop, descriptors):
 def test_child_exits_when_parent_dies():
     text = """
         import os, signal
-        from multicast_harness._internal.engine.netns.workloads.probe_process import ToolProcess
-        from multicast_harness._internal.net.sockets.loop import Loop
+        from _mcast.engine.netns.workloads.probe_process import ToolProcess
+        from _mcast.net.sockets.loop import Loop
 
         loop, seen = Loop(), []
         tool = ToolProcess(

@@ -3,10 +3,11 @@
 from pathlib import Path
 
 import yaml
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.predict import predict
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 STREAM = {"group": "239.1.1.1", "senders": "n1", "rate": "1/s"}
 DELIVERS = {"deliver": "feed", "result": "all"}

@@ -1,10 +1,10 @@
 """The harms that lie within the claim of a variant, with one row for each case."""
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.review.continuation import Continuation
-from multicast_harness._internal.engine.runner.review.lasting_harm import find_lasting_harms
 
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.review.continuation import Continuation
+from _mcast.engine.runner.review.lasting_harm import find_lasting_harms
 from tests.unit.engine.runner.review.small_runs import DELIVERS, LOSES, LOSSY, STREAM, network, predicted
 
 TO_N2 = {**DELIVERS, "to": "n2"}

@@ -3,14 +3,15 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.availability import Pause
-from multicast_harness._internal.engine.runner.review.clusters import (
+
+from _mcast.analysis.verdicts.availability import Pause
+from _mcast.engine.runner.review.clusters import (
     accounts_for_pause,
     checks_only_recovery,
     requires_disturbance,
     states_split,
 )
-from multicast_harness._internal.plan.types.model import ExpectCluster, Origin
+from _mcast.plan.types.model import ExpectCluster, Origin
 
 PAUSE = Pause(node="n1", from_s=20.0, until_s=60.0)
 BOUND = {"longest_pause_s": (0.0, 50.0)}

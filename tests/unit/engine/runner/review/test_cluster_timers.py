@@ -3,8 +3,8 @@
 import re
 
 import pytest
-from multicast_harness._internal.engine.runner.review import clusters, coverage
 
+from _mcast.engine.runner.review import clusters, coverage
 from tests.unit.engine.runner.review.small_runs import network, planned, predicted
 
 DEVICE = {"corosync": ["n1", "n2"], "quorum_device": "n3"}

@@ -4,13 +4,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.review.conclusion import conclude, with_stored_review
-from multicast_harness._internal.engine.runner.review.controls import is_decisive, predict_controls
-from multicast_harness._internal.engine.runner.review.model import Control, ControlState, Review
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import load
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.review.conclusion import conclude, with_stored_review
+from _mcast.engine.runner.review.controls import is_decisive, predict_controls
+from _mcast.engine.runner.review.model import Control, ControlState, Review
+from _mcast.plan.build import build
+from _mcast.scenario.loader import load
 
 SCENARIO = """\
 scenario: A lossy link

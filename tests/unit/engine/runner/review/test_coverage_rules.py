@@ -1,9 +1,9 @@
 """The parts of a run that its expectations leave unchecked, with one row for each case."""
 
 import pytest
-from multicast_harness._internal.engine.runner.review import coverage
-from multicast_harness._internal.engine.runner.review.symptoms import find_remaining_symptoms
 
+from _mcast.engine.runner.review import coverage
+from _mcast.engine.runner.review.symptoms import find_remaining_symptoms
 from tests.unit.engine.runner.review.small_runs import (
     DELIVERS,
     LOSES,

@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.review.continuation import Continuation
-from multicast_harness._internal.engine.runner.review.expiry import find_late_expiry, may_expire_later
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.review.continuation import Continuation
+from _mcast.engine.runner.review.expiry import find_late_expiry, may_expire_later
 from tests.unit.engine.runner.review.small_runs import DELIVERS, STREAM, network, planned, predicted
 
 SHORT_TIMERS = {"membership_interval": "20s", "router_port_interval": "20s"}

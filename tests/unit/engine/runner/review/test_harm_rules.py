@@ -3,18 +3,12 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner.review.cluster_harms import states_harm
-from multicast_harness._internal.engine.runner.review.harms import (
-    Harm,
-    HarmKind,
-    Onset,
-    find_onset,
-    is_reported,
-    is_unplugged,
-)
-from multicast_harness._internal.engine.runner.review.lasting_harm import states_loss
-from multicast_harness._internal.plan.types.model import (
+
+from _mcast.assumptions import AssumptionCode
+from _mcast.engine.runner.review.cluster_harms import states_harm
+from _mcast.engine.runner.review.harms import Harm, HarmKind, Onset, find_onset, is_reported, is_unplugged
+from _mcast.engine.runner.review.lasting_harm import states_loss
+from _mcast.plan.types.model import (
     Audience,
     ExpectCluster,
     ExpectDelivery,
@@ -25,7 +19,6 @@ from multicast_harness._internal.plan.types.model import (
     Origin,
     Subject,
 )
-
 from tests.unit.engine.runner.review.small_runs import planned
 
 WHERE = Origin(file=Path("a.scenario.yaml"), line=1, text="")

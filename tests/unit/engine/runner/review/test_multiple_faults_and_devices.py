@@ -4,29 +4,26 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterFormed
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.review.cluster_harms import find_cluster_harms
-from multicast_harness._internal.engine.runner.review.clusters import (
-    find_early_checks,
-    find_unexpected_stalls,
-)
-from multicast_harness._internal.engine.runner.review.continuation import Continuation
-from multicast_harness._internal.engine.runner.review.control_labs import ControlLabs
-from multicast_harness._internal.engine.runner.review.controls import plan_lab_controls, with_lab_controls
-from multicast_harness._internal.engine.runner.review.coverage import find_unexpected_fencing
-from multicast_harness._internal.engine.runner.review.expiry import may_expire_later
-from multicast_harness._internal.engine.runner.review.guessed_failures import find_guessed_failure
-from multicast_harness._internal.engine.runner.review.harms import is_unplugged
-from multicast_harness._internal.engine.runner.review.lasting_harm import find_lasting_harms
-from multicast_harness._internal.engine.runner.review.model import Control, ControlState, Review
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.plan.types.model import ActionKind
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import ClusterFormed
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.review.cluster_harms import find_cluster_harms
+from _mcast.engine.runner.review.clusters import find_early_checks, find_unexpected_stalls
+from _mcast.engine.runner.review.continuation import Continuation
+from _mcast.engine.runner.review.control_labs import ControlLabs
+from _mcast.engine.runner.review.controls import plan_lab_controls, with_lab_controls
+from _mcast.engine.runner.review.coverage import find_unexpected_fencing
+from _mcast.engine.runner.review.expiry import may_expire_later
+from _mcast.engine.runner.review.guessed_failures import find_guessed_failure
+from _mcast.engine.runner.review.harms import is_unplugged
+from _mcast.engine.runner.review.lasting_harm import find_lasting_harms
+from _mcast.engine.runner.review.model import Control, ControlState, Review
+from _mcast.errors import LabError
+from _mcast.plan.types.model import ActionKind
 from support.tables import row
 from tests.unit.engine.runner.review.small_runs import (
     DELIVERS,

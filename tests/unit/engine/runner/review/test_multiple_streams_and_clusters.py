@@ -1,9 +1,9 @@
 """The review examines every stream, cluster and difference, and does not confuse one with another."""
 
 import pytest
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.review.checks import reviewed_outcome
 
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.review.checks import reviewed_outcome
 from tests.unit.engine.runner.review.small_runs import DELIVERS, LOSES, LOSSY, STREAM, network, planned
 
 STREAMS = {

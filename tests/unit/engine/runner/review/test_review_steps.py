@@ -4,25 +4,16 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.record import Recorder
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.review.checks import (
-    preview,
-    reviewed_outcome,
-    with_completed_review,
-    with_review,
-)
-from multicast_harness._internal.engine.runner.review.control_labs import ControlLabs
-from multicast_harness._internal.engine.runner.review.controls import (
-    plan_lab_controls,
-    predict_controls,
-    with_lab_controls,
-)
-from multicast_harness._internal.engine.runner.review.model import Control, ControlState, Review
 
+from _mcast.analysis.observations.record import Recorder
+from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.request import RunRequest
+from _mcast.engine.runner.review.checks import preview, reviewed_outcome, with_completed_review, with_review
+from _mcast.engine.runner.review.control_labs import ControlLabs
+from _mcast.engine.runner.review.controls import plan_lab_controls, predict_controls, with_lab_controls
+from _mcast.engine.runner.review.model import Control, ControlState, Review
 from tests.unit.engine.runner.review.small_runs import DELIVERS, LOSES, LOSSY, network, planned
 
 EXPIRING = network("class-c", membership_interval="20s", router_port_interval="20s")

@@ -3,16 +3,16 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.connection_log import connections_record
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.review.checks import reviewed_outcome
-from multicast_harness._internal.engine.runner.review.clusters import find_split_brains
-from multicast_harness._internal.engine.runner.review.conclusion import with_stored_review
-from multicast_harness._internal.engine.runner.review.outages import describe_outages
-from multicast_harness._internal.engine.runner.review.symptoms import find_remaining_symptoms
-from multicast_harness._internal.reporting.text.outcomes import data
 
+from _mcast.analysis.observations.connection_log import connections_record
+from _mcast.analysis.observations.history import History
+from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner.review.checks import reviewed_outcome
+from _mcast.engine.runner.review.clusters import find_split_brains
+from _mcast.engine.runner.review.conclusion import with_stored_review
+from _mcast.engine.runner.review.outages import describe_outages
+from _mcast.engine.runner.review.symptoms import find_remaining_symptoms
+from _mcast.reporting.text.outcomes import data
 from tests.unit.engine.runner.review.small_runs import (
     DELIVERS,
     LOSES,

@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.ports import (
-    expand_port_range,
-    format_port_list,
-    parse_port_list,
-)
+
+from _mcast_site.ingest.configs.base.ports import expand_port_range, format_port_list, parse_port_list
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.site.vlan_ranges import vlans
+
+from _mcast_site.model.vlan_ranges import vlans
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,8 @@
 """Every host format gives the same failover options of a bond."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.ingest.configs.read import read
 
 DELAYS = {"miimon": 100, "updelay": 2000, "downdelay": 200, "primary_reselect": "failure"}
 MONITOR = {"arp_interval": 200, "arp_ip_target": "192.0.2.8,192.0.2.9", "arp_validate": "all"}

@@ -1,10 +1,11 @@
 """The lines that ``mcast emit`` has for bridges of hosts are understood where they are kept."""
 
 import pytest
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import ChangeKind
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.emit import data
+from _mcast_site.emit.model import ChangeKind
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
 
 VALUES = {
     "bridge": "vmbr0",

@@ -3,10 +3,11 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.read import read
 
 GOLDEN = sorted((Path(__file__).parents[4] / "golden" / "configurations").glob("linux-*/in.cfg"))
 TEMPLATES = {

@@ -1,9 +1,10 @@
 """Files of hosts and clusters as people have and paste them: what is read, and what is said to be unknown."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.read import read
 
 BRIDGE = "auto vmbr0\niface vmbr0 inet static\n address 192.0.2.1/24\n bridge-ports eno1\n"
 

@@ -4,9 +4,10 @@ import random
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.linux.hosts import PLATFORMS
-from multicast_harness._internal.ingest.configs.read import read
+
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.linux.hosts import PLATFORMS
+from _mcast_site.ingest.configs.read import read
 
 CASES = Path(__file__).parents[4] / "golden" / "configurations"
 LINES = [line for file in sorted(CASES.glob("linux-*/in.cfg")) for line in file.read_text().splitlines()]

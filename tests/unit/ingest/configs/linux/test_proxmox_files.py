@@ -4,7 +4,8 @@ The expected results are those of the parser in pve-firewall 6.0.4.
 """
 
 import pytest
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import FirewallScope, parse_firewall_file
+
+from _mcast_site.ingest.configs.linux.proxmox.files import FirewallScope, parse_firewall_file
 
 CLUSTER = """\
 [OPTIONS]

@@ -1,9 +1,10 @@
 """A switch line is irrelevant only if a rule says so, and used only if it reaches the plan."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.read import read, read_all
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.base.line_rules import Impact
+from _mcast_site.ingest.configs.read import read, read_all
 
 PORT = "hostname sw1\nvlan 40\ninterface GigabitEthernet1/0/1\n switchport access vlan 40\n"
 

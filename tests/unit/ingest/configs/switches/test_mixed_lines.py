@@ -6,16 +6,10 @@ import random
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.ingest.configs.switches import (
-    aos_cx,
-    dell,
-    dell_n,
-    fastiron,
-    fastpath,
-    procurve,
-)
+
+from _mcast_site.ingest.configs.data import device_data
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.ingest.configs.switches import aos_cx, dell, dell_n, fastiron, fastpath, procurve
 
 _PLATFORMS = [
     one.name for module in (aos_cx, dell, dell_n, fastiron, fastpath, procurve) for one in module.PLATFORMS

@@ -3,11 +3,12 @@
 from ipaddress import IPv4Address, IPv4Network
 
 import pytest
-from multicast_harness._internal.ingest.configs.base import transcribed
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.devices import AclEntry, StormLimit
-from multicast_harness._internal.site.switchports import switchports
+
+from _mcast_site.ingest.configs.base import transcribed
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.devices import AclEntry, StormLimit
+from _mcast_site.model.switchports import switchports
 
 GI1 = "GigabitEthernet1/0/1"
 IOS = f"hostname sw\nvlan 40\ninterface {GI1}\n switchport access vlan 40\n"

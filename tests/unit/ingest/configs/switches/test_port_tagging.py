@@ -1,9 +1,10 @@
 """The parsers store the tagging of general and hybrid ports, and the kind of a Comware aggregation."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.switchports import switchports
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.switchports import switchports
 
 HYBRID, GENERAL = "port link-type hybrid", "switchport mode general"
 ADD = "switchport general allowed vlan add"

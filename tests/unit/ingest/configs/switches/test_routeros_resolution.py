@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.switchports import switchports
+
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.switchports import switchports
 
 BRIDGE = """\
 /interface bridge add name=br0 vlan-filtering=yes

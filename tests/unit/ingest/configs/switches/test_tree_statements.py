@@ -1,15 +1,15 @@
 """The spanning tree statements and platform defaults that decide how long a port blocks after link-up."""
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import PLATFORMS, read
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import tree_keys
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
-from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import DEFAULTS, port_tree
-from multicast_harness._internal.site.switchports import switchports
-from multicast_harness._internal.site.tree_timers import port_delay_s
 
+from _mcast.config.tree_timers import port_delay_s
+from _mcast.scenario.sections.switch_tree import SwitchTree
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import PLATFORMS, read
+from _mcast_site.ingest.draft.switches.spanning_tree import tree_keys
+from _mcast_site.model.port_index import member_vlans
+from _mcast_site.model.port_trees import DEFAULTS, port_tree
+from _mcast_site.model.switchports import switchports
 from tests.tokens.check import lost_tokens
 from tests.tokens.formats import PARSERS
 from tests.tokens.mutations import Sample, mutations

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.switchports import switchports
+
+from _mcast_site.ingest.configs.base.line_coverage import LineStatus
+from _mcast_site.ingest.configs.read import read
+from _mcast_site.model.switchports import switchports
 
 TRUNK = "interface GigabitEthernet0/1| switchport mode trunk| switchport trunk allowed vlan 44| shutdown"
 BRIDGE = "/interface bridge|add name=br0 vlan-filtering=yes|/interface bridge port|"

@@ -3,12 +3,13 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal import cli
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest import file_parser
-from multicast_harness._internal.ingest.configs.syntax.nesting import find_excess_nesting
-from multicast_harness._internal.scenario.cluster_config.sections import parse
-from multicast_harness._internal.scenario.source.reader import MAX_DEPTH
+
+from _mcast import cli
+from _mcast.errors import ExitCode
+from _mcast.scenario.cluster_config.sections import parse
+from _mcast.scenario.source.reader import MAX_DEPTH
+from _mcast_site.ingest import file_parser
+from _mcast_site.ingest.configs.syntax.nesting import find_excess_nesting
 
 FORMATS = {
     "braces": lambda depth: "totem {\n" * depth + "}\n" * depth,

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
-from multicast_harness._internal.ingest.configs.syntax.sections import Grammar, sections
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
+from _mcast_site.ingest.configs.syntax.clauses import Statement
+from _mcast_site.ingest.configs.syntax.sections import Grammar, sections
+from _mcast_site.ingest.outputs.base.text import numbered_lines
 
 _HEADS = re.compile(r"(?:vlan \d|interface \S|hostname )")
 

@@ -3,7 +3,8 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
+
+from _mcast_site.ingest.outputs.base.terminal_cleanup import displayed_lines
 
 
 @pytest.mark.parametrize(

@@ -1,11 +1,12 @@
 """Rulesets as firewalld, ufw, Proxmox VE and others write them, in every form that is pasted."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.firewall.firewalls import drops_cluster_traffic
-from multicast_harness._internal.facts import ClusterSeen, Family, Filtered, HostFilter
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.fact_index import FactIndex
+from _mcast_site.diagnosis.topics.firewall.firewalls import drops_cluster_traffic
+from _mcast_site.facts import ClusterSeen, Family, Filtered, HostFilter
+from _mcast_site.ingest.outputs.read import read
 
 OMPING = """root@{host}:~# omping -c 600 -i 1 -q 10.4.0.1 10.4.0.2
 10.4.0.2 :   unicast, xmt/rcv/%loss = 600/600/0%, min/avg/max/std-dev = 0.060/0.140/0.310/0.040

@@ -1,18 +1,19 @@
 """The diagnosis and the importer read the same tables from a listing, and each host has one ruleset."""
 
 import pytest
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.facts import Filtered, HostFilter
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.outputs import outputs
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast.assumptions import Assumption
+from _mcast_site.changes.change_check.hosts.firewall_lines import firewall_findings
+from _mcast_site.changes.change_check.losses import ConnectivityLoss
+from _mcast_site.diagnosis import diagnose
+from _mcast_site.facts import Filtered, HostFilter
+from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
+from _mcast_site.ingest.draft.firewall.rule_texts import listing_of
+from _mcast_site.ingest.draft.model import DraftNode
+from _mcast_site.ingest.draft.outputs import outputs
+from _mcast_site.ingest.outputs.base.text import numbered_lines
+from _mcast_site.ingest.outputs.read import read
 
 IGMP = "host-firewall-igmp"
 NODE = DraftNode(name="n1", on="core", address="10.4.0.1")

@@ -6,12 +6,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.facts import JoinRefused
-from multicast_harness._internal.facts import hosts as h
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.traffic import NameAddress, VrrpInUse
-from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.facts import JoinRefused
+from _mcast_site.facts import hosts as h
+from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.traffic import NameAddress, VrrpInUse
+from _mcast_site.ingest.outputs.base.commands import normalise_command
+from _mcast_site.ingest.outputs.read import read
 
 CAPTURES = sorted((Path(__file__).parent / "captured").glob("*.txt"))
 OUTPUTS = {

@@ -1,17 +1,10 @@
 """What hosts say of themselves beside a probe: captures, memberships, settings, corosync."""
 
 import pytest
-from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.facts import (
-    Family,
-    GroupArrived,
-    GroupJoined,
-    NoQuerier,
-    QuerierSeen,
-    Totem,
-    TotemLogged,
-)
-from multicast_harness._internal.ingest.outputs.read import read
+
+from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.facts import Family, GroupArrived, GroupJoined, NoQuerier, QuerierSeen, Totem, TotemLogged
+from _mcast_site.ingest.outputs.read import read
 
 LOST = """root@n1:~# omping -c 10 -i 1 -m 239.192.3.20 10.77.0.1 10.77.0.2
 10.77.0.2 :   unicast, xmt/rcv/%loss = 10/10/0%, min/avg/max/std-dev = 0.060/0.140/0.310/0.040

@@ -3,13 +3,14 @@
 import json
 
 import pytest
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING, GROUPS, VLANS
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS, ROUTES, RULES
-from multicast_harness._internal.replica.kernel_state.link_listing import read_links
-from multicast_harness._internal.replica.kernel_state.links import select_links
-from multicast_harness._internal.replica.kernel_state.listings import Recording
+
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.hosts.iproute2.bridges import FORWARDING, GROUPS, VLANS
+from _mcast_site.ingest.outputs.hosts.iproute2.links import LINKS
+from _mcast_site.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS, ROUTES, RULES
+from _mcast_site.replica.kernel_state.link_listing import read_links
+from _mcast_site.replica.kernel_state.links import select_links
+from _mcast_site.replica.kernel_state.listings import Recording
 
 HEAD = "3: br0: <UP> mtu 1500 state UP\n    link/ether 02:00:00:00:00:01 promiscuity 0\n    "
 GENERAL = {

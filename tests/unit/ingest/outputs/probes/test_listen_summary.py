@@ -6,20 +6,14 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.facts import (
-    Family,
-    GroupArrived,
-    GroupFlooded,
-    GroupJoined,
-    NoQuerier,
-    QuerierSeen,
-)
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.wire import ethernet, ipv4, pim
-from multicast_harness._internal.net.wire.membership import Query, Report
-from multicast_harness._internal.probes import listen
+
+from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.listening.listener import Listener
+from _mcast.net.wire import ethernet, ipv4, pim
+from _mcast.net.wire.membership import Query, Report
+from _mcast_site.facts import Family, GroupArrived, GroupFlooded, GroupJoined, NoQuerier, QuerierSeen
+from _mcast_site.ingest.outputs.read import read
+from _mcast_site.probes import listen
 
 GROUP, SILENT = ip_address("239.192.3.20"), ip_address("239.192.3.21")
 OF_0_1_0 = (Path(__file__).parents[1] / "samples" / "listened-of-0.1.0.txt").read_text(encoding="utf-8")

@@ -5,8 +5,9 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.output_lines import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
     McFirstStatistics,

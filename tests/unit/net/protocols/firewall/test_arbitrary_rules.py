@@ -6,9 +6,10 @@ from ipaddress import ip_address, ip_interface
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness._internal.net.protocols.firewall.loading import load_doubts
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+
+from _mcast.net.protocols.firewall.host import HostFirewall, problems
+from _mcast.net.protocols.firewall.loading import load_doubts
+from _mcast.net.protocols.firewall.packet import Direction, Packet
 
 OWN = (ip_interface("10.0.0.2/24"), ip_interface("fd00::2/64"))
 PACKETS = (

@@ -3,10 +3,11 @@
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame, udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
-from multicast_harness._internal.net.wire import igmp, mld
-from multicast_harness._internal.net.wire.membership import Query, Report
+
+from _mcast.net.protocols.firewall.frames import packet_from_frame, udp_packet
+from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP
+from _mcast.net.wire import igmp, mld
+from _mcast.net.wire.membership import Query, Report
 
 MAC = bytes(5) + b"\1"
 

@@ -3,10 +3,11 @@
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.plan.settings.firewall import read_rules
+
+from _mcast.net.protocols.firewall.host import HostFirewall, problems
+from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.plan.settings.firewall import read_rules
 
 OWN = (ip_interface("10.0.0.2/24"), ip_interface("fe80::2/64"))
 MULTICAST = "-A INPUT -m addrtype --dst-type MULTICAST -j ACCEPT"

@@ -3,10 +3,10 @@
 from random import Random
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.loading import load_doubts, load_ruleset
-from multicast_harness._internal.net.protocols.firewall.pasted import parse_rules
-from multicast_harness._internal.plan.settings.firewall import read_rules
 
+from _mcast.net.protocols.firewall.loading import load_doubts, load_ruleset
+from _mcast.net.protocols.firewall.pasted import parse_rules
+from _mcast.plan.settings.firewall import read_rules
 from support.sites.rule_samples import TOOLS, generate_rules
 
 

@@ -4,9 +4,10 @@ import re
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.plan.settings.firewall import read_rules
+
+from _mcast.net.protocols.firewall.host import HostFirewall, problems
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.plan.settings.firewall import read_rules
 
 OWN = (ip_interface("10.0.0.2/24"), ip_interface("fe80::2/64"))
 DATAGRAM = Packet(

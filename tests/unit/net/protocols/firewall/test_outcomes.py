@@ -6,13 +6,14 @@ from ipaddress import ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, exact_verdict, outcome
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset, nft_tables
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
+
+from _mcast.net.protocols.firewall.frames import udp_packet
+from _mcast.net.protocols.firewall.host import HostFirewall, problems
+from _mcast.net.protocols.firewall.outcomes import FlowContext, exact_verdict, outcome
+from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.protocols.firewall.pasted import iptables_ruleset, nft_tables
+from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
+from _mcast.net.protocols.firewall.ruleset import Ruleset
 
 QUERY = Packet(
     protocol=2, source=ip_address("10.0.0.9"), destination=ip_address("224.0.0.1"), message_type=0x11, size=32

@@ -4,8 +4,9 @@ import random
 from itertools import pairwise
 
 import pytest
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet_sets import ALL_PACKETS, PacketSets
+
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.packet_sets import ALL_PACKETS, PacketSets
 
 
 def random_ranges(rng, bits):

@@ -4,16 +4,12 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.knet.config import (
-    KnetConfig,
-    LinkConfig,
-    LinkPolicy,
-    ping_timers,
-)
-from multicast_harness._internal.net.protocols.knet.events import LinkChanged, MtuChanged
-from multicast_harness._internal.net.protocols.knet.transport import KnetTransport
-from multicast_harness._internal.net.protocols.probes.program import Endpoint, IncomingDatagram, Transmit
-from multicast_harness._internal.net.wire.knet import Crypto
+
+from _mcast.net.protocols.knet.config import KnetConfig, LinkConfig, LinkPolicy, ping_timers
+from _mcast.net.protocols.knet.events import LinkChanged, MtuChanged
+from _mcast.net.protocols.knet.transport import KnetTransport
+from _mcast.net.protocols.probes.program import Endpoint, IncomingDatagram, Transmit
+from _mcast.net.wire.knet import Crypto
 
 AES = Crypto.named("aes256", "sha256")
 

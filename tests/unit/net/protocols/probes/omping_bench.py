@@ -3,10 +3,9 @@
 import random
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness._internal.net.protocols.probes.program import OutputLine, PeerStatistics
-from multicast_harness._internal.net.wire.membership import Address
-
+from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from _mcast.net.protocols.probes.program import OutputLine, PeerStatistics
+from _mcast.net.wire.membership import Address
 from support.fakes import program_network
 from support.fakes.program_network import Network
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 from itertools import count
 
-from multicast_harness._internal.net.protocols.probes.program import (
+from _mcast.net.protocols.probes.program import (
     Effect,
     Endpoint,
     IncomingDatagram,
@@ -16,8 +16,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     ProbeExited,
     Transmit,
 )
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
-from multicast_harness._internal.net.wire import ssmping
+from _mcast.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from _mcast.net.wire import ssmping
 
 SERVER = ip_address("10.77.0.1")
 ASKER = ip_address("10.77.0.2")

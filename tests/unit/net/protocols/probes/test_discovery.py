@@ -6,9 +6,10 @@ import errno
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.discovery import Discovery, DiscoveryConfig
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.discovery import Discovery, DiscoveryConfig
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,
     IncomingDatagram,
@@ -18,7 +19,7 @@ from multicast_harness._internal.net.protocols.probes.program import (
     RequestSentToAll,
     Transmit,
 )
-from multicast_harness._internal.net.wire.discovery import DiscoveryMessage, pack, parse
+from _mcast.net.wire.discovery import DiscoveryMessage, pack, parse
 
 OWN, PEER, STRANGER = (ip_address(f"10.0.0.{number}") for number in (1, 2, 9))
 GROUP = Endpoint(address=ip_address("224.2.2.3"), port=54327)

@@ -6,9 +6,10 @@ import errno
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst, McFirstConfig
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,
     IncomingDatagram,
@@ -17,7 +18,6 @@ from multicast_harness._internal.net.protocols.probes.program import (
     PeerStatistics,
     ProbeExited,
 )
-
 from tests.unit.net.protocols.probes.ssmping_bench import lines
 
 GROUP = ip_address("239.192.1.1")

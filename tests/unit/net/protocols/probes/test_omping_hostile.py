@@ -9,20 +9,20 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness._internal.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from _mcast.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,
     IncomingDatagram,
     ProbeExited,
     Transmit,
 )
-from multicast_harness._internal.net.wire import omping as wire
-from multicast_harness._internal.net.wire import tlv
-from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
-
+from _mcast.net.wire import omping as wire
+from _mcast.net.wire import tlv
+from _mcast.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
 from tests.unit.net.protocols.probes.omping_bench import Network, mesh
 
 OWN, PEER, OTHER = (IPv4Address(f"10.77.0.{n}") for n in (1, 2, 3))

@@ -3,14 +3,10 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.omping import (
-    OmpingConfig,
-    OmpingRole,
-    Peer,
-    TransportMethod,
-)
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.omping import OmpingConfig, OmpingRole, Peer, TransportMethod
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,
     JoinRequest,
@@ -21,8 +17,7 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.wire import omping as wire
-
+from _mcast.net.wire import omping as wire
 from tests.unit.net.protocols.probes.omping_bench import Network, Node, mesh
 
 GROUP = IPv4Address("232.43.211.234")

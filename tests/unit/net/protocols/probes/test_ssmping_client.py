@@ -11,8 +11,9 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,
     IncomingDatagram,
@@ -20,10 +21,9 @@ from multicast_harness._internal.net.protocols.probes.program import (
     PeerStatistics,
     ProbeExited,
 )
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
-from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
-from multicast_harness._internal.net.wire import ssmping
-
+from _mcast.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
+from _mcast.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
+from _mcast.net.wire import ssmping
 from tests.unit.net.protocols.probes.ssmping_bench import (
     ASKER,
     SERVER,

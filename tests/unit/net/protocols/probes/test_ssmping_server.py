@@ -9,16 +9,11 @@ from ipaddress import IPv4Address, ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.net.protocols.probes.program import (
-    Endpoint,
-    IncomingDatagram,
-    ProbeExited,
-    Transmit,
-)
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
-from multicast_harness._internal.net.wire import ssmping
-from multicast_harness._internal.net.wire.ssmping import SsmpingRequest
 
+from _mcast.net.protocols.probes.program import Endpoint, IncomingDatagram, ProbeExited, Transmit
+from _mcast.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from _mcast.net.wire import ssmping
+from _mcast.net.wire.ssmping import SsmpingRequest
 from tests.unit.net.protocols.probes.ssmping_bench import lines
 
 ASKER = ip_address("10.77.0.2")

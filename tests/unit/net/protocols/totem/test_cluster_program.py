@@ -3,8 +3,9 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
-from multicast_harness._internal.net.protocols.probes.program import (
+
+from _mcast.net.protocols.probes.cast import AnswerCast
+from _mcast.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     JoinRequest,
@@ -12,14 +13,10 @@ from multicast_harness._internal.net.protocols.probes.program import (
     ProbeExited,
     Transmit,
 )
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.packing import Assembler, fragment, payload_capacity
-from multicast_harness._internal.net.protocols.totem.program import (
-    ClusterNodeConfig,
-    ClusterProgram,
-    RingFormed,
-)
-from multicast_harness._internal.net.wire import totem
+from _mcast.net.protocols.totem.config import TotemConfig
+from _mcast.net.protocols.totem.packing import Assembler, fragment, payload_capacity
+from _mcast.net.protocols.totem.program import ClusterNodeConfig, ClusterProgram, RingFormed
+from _mcast.net.wire import totem
 
 NODES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
 GROUP = IPv4Address("239.192.3.20")

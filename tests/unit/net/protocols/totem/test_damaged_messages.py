@@ -4,13 +4,9 @@ import random
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.program import (
-    ClusterNodeConfig,
-    ClusterProgram,
-    RingFormed,
-)
 
+from _mcast.net.protocols.totem.config import TotemConfig
+from _mcast.net.protocols.totem.program import ClusterNodeConfig, ClusterProgram, RingFormed
 from support.fakes.program_network import DELAY_S, Network, Node
 
 ADDRESSES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))

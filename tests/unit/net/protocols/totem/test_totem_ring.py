@@ -7,10 +7,10 @@ default settings (token 3.65 s, consensus 4.38 s).
 import random
 
 import pytest
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason, Reopen, RetransmitRequested
-from multicast_harness._internal.net.wire.totem import MergeDetect, Multicast, RingId
 
+from _mcast.net.protocols.totem.config import TotemConfig
+from _mcast.net.protocols.totem.effects import GatherReason, Reopen, RetransmitRequested
+from _mcast.net.wire.totem import MergeDetect, Multicast, RingId
 from tests.unit.net.protocols.totem.totem_ring import Cluster, everything
 
 

@@ -4,16 +4,10 @@ import heapq
 from collections import defaultdict
 from itertools import count
 
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.effects import (
-    Delivered,
-    Gathering,
-    RingInstalled,
-    SendToAll,
-    SendToNode,
-)
-from multicast_harness._internal.net.protocols.totem.node import TotemNode
-from multicast_harness._internal.net.wire import totem
+from _mcast.net.protocols.totem.config import TotemConfig
+from _mcast.net.protocols.totem.effects import Delivered, Gathering, RingInstalled, SendToAll, SendToNode
+from _mcast.net.protocols.totem.node import TotemNode
+from _mcast.net.wire import totem
 
 HOP_S = 0.0002
 

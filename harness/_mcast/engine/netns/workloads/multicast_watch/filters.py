@@ -8,9 +8,10 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.hosts.commands import run_program
-from multicast_harness._internal.engine.netns.linux import nft
-from multicast_harness._internal.engine.netns.linux.netlink import (
+from _mcast.config.linux_commands import LinuxCommand
+from _mcast.engine.netns.hosts.commands import run_program
+from _mcast.engine.netns.linux import nft
+from _mcast.engine.netns.linux.netlink import (
     HEADER,
     NETLINK_NETFILTER,
     NLM_F_DUMP,
@@ -18,12 +19,11 @@ from multicast_harness._internal.engine.netns.linux.netlink import (
     NetlinkSocket,
     RefusedError,
 )
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.memberships import THREAD_PROC_NET
-from multicast_harness._internal.net.sockets.rtnetlink import parse_attributes
-from multicast_harness._internal.net.wire.igmp import ALL_HOSTS
-from multicast_harness._internal.secrets import redact_rules
-from multicast_harness._internal.site.linux_commands import LinuxCommand
+from _mcast.errors import LabError
+from _mcast.net.sockets.memberships import THREAD_PROC_NET
+from _mcast.net.sockets.rtnetlink import parse_attributes
+from _mcast.net.wire.igmp import ALL_HOSTS
+from _mcast.secrets import redact_rules
 
 _GET_CHAINS, _CHAIN_TABLE, _CHAIN_NAME = 4, 1, 3
 _FAMILIES = {1: "inet", 2: "ip", 10: "ip6"}

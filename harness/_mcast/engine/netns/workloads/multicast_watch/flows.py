@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from ipaddress import ip_address
 
-from multicast_harness._internal.analysis.observations.multicast import FlowSeen
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.net.wire.datagrams import Datagram, DatagramAssembler
-from multicast_harness._internal.net.wire.ipv4 import PROTOCOL_IGMP
-from multicast_harness._internal.net.wire.ipv6 import PROTOCOL_ICMPV6
-from multicast_harness._internal.net.wire.pim import PROTOCOL_PIM
+from _mcast.analysis.observations.multicast import FlowSeen
+from _mcast.engine.common.base import Emit
+from _mcast.net.wire.datagrams import Datagram, DatagramAssembler
+from _mcast.net.wire.ipv4 import PROTOCOL_IGMP
+from _mcast.net.wire.ipv6 import PROTOCOL_ICMPV6
+from _mcast.net.wire.pim import PROTOCOL_PIM
 
 MAX_FLOWS = 4096
 _CONTROL_PROTOCOLS = frozenset({PROTOCOL_IGMP, PROTOCOL_ICMPV6, PROTOCOL_PIM})

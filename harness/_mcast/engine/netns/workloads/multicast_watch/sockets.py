@@ -6,10 +6,10 @@ import os
 from contextlib import suppress
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.analysis.observations.multicast import SocketsSeen
-from multicast_harness._internal.net.sockets.memberships import THREAD_PROC_NET, source_filters
-from multicast_harness._internal.net.sockets.udp_table import parse_udp_row
-from multicast_harness._internal.net.wire.membership import Address
+from _mcast.analysis.observations.multicast import SocketsSeen
+from _mcast.net.sockets.memberships import THREAD_PROC_NET, source_filters
+from _mcast.net.sockets.udp_table import parse_udp_row
+from _mcast.net.wire.membership import Address
 
 _FILES = ("igmp", "igmp6", "mcfilter", "mcfilter6", "udp", "udp6")
 _READ_SIZE = 1 << 12

@@ -12,27 +12,27 @@ from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.multicast import FiltersSeen, SocketsSeen
-from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramStarted
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.engine.netns.linux.drop_log import read_drops, subscribe_to_drops
-from multicast_harness._internal.engine.netns.linux.netlink import (
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.multicast import FiltersSeen, SocketsSeen
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramStarted
+from _mcast.engine.common.base import Emit
+from _mcast.engine.common.guest import is_guest_kernel
+from _mcast.engine.netns.linux.drop_log import read_drops, subscribe_to_drops
+from _mcast.engine.netns.linux.netlink import (
     NETLINK_NETFILTER,
     NetlinkSocket,
     NotificationsLostError,
     RefusedError,
 )
-from multicast_harness._internal.engine.netns.linux.sockets import snmp_counter
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.bpf import DATA_TO_GROUPS, OUTGOING_CONTROL_FRAMES
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.net.sockets.packet_ring import PacketRing
-from multicast_harness._internal.net.wire import ethernet
-from multicast_harness._internal.plan.types.model import Action, Cast, ExpectProgram, Plan
+from _mcast.engine.netns.linux.sockets import snmp_counter
+from _mcast.engine.netns.recording.clock import Clock
+from _mcast.errors import LabError
+from _mcast.net.sockets.bpf import DATA_TO_GROUPS, OUTGOING_CONTROL_FRAMES
+from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.packet import Tap
+from _mcast.net.sockets.packet_ring import PacketRing
+from _mcast.net.wire import ethernet
+from _mcast.plan.types.model import Action, Cast, ExpectProgram, Plan
 from ..traffic import Enter
 from .filters import concerns_ip_tables, find_unroutable, list_legacy_rules, list_nftables_rules
 from .flows import FlowCounter

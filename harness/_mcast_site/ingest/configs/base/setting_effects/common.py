@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.assumptions import AssumptionTopic
+from _mcast.assumptions import AssumptionTopic
 from ..line_rules import Effect, Impact, Rule, TrafficSelector
 
 JUNOS_PORT = r"interfaces (?:interface-range )?\S+"

@@ -1,6 +1,6 @@
 """Features that drop traffic."""
 
-from multicast_harness._internal.assumptions import AssumptionTopic
+from _mcast.assumptions import AssumptionTopic
 from ..line_rules import Effect, TrafficSelector
 from .common import JUNOS_ANY, JUNOS_PORT, JUNOS_UNIT, VTEP, irrelevant, setting, unmodelled
 

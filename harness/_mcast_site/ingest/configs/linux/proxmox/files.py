@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 
-from multicast_harness._internal.secrets import HIDDEN
+from _mcast.secrets import HIDDEN
 from .rules import (
     ADDRESS,
     ALIAS,

@@ -16,8 +16,8 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address
 from itertools import product
 
-from multicast_harness._internal.net.addresses import contains_network
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6
+from _mcast.net.addresses import contains_network
+from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6
 from ..compiled_rules import CHAINS, ESTABLISHED, INVALID, CompiledRule, Match, Setting, icmp_match
 from .files import FirewallFile, FirewallScope, Network, SetEntry, SourceLine, defining_file
 from .names import Service

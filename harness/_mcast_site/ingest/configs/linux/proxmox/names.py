@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
+from _mcast.net.protocols.firewall.names import PROTOCOLS
 
 
 class Service(NamedTuple):

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.base.classify import is_negated, rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.base.setting_effects.links import ROOT_ELECTION
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.ingest.configs.base.classify import is_negated, rule_for
+from _mcast_site.ingest.configs.base.line_coverage import Clause
+from _mcast_site.ingest.configs.base.setting_effects.links import ROOT_ELECTION
+from _mcast_site.model.vlan_ranges import vlans
 
 _VLAN_LIST = re.compile(r" vlan(?:-id)? (\d[\d,-]*)(?= )")
 _DEFAULT_VALUE = re.compile(r"(?:priority[ =](?:32768|32k|0x8000|128|0x80)|cost auto)$")

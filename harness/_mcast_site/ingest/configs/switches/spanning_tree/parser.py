@@ -10,12 +10,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
-from multicast_harness._internal.site.devices import Device, Port, vlan_subject
-from multicast_harness._internal.site.port_trees import switch_protocol
-from multicast_harness._internal.site.tree_settings import INHERITED, Edge
-from multicast_harness._internal.site.vlan_ranges import vlans
+from _mcast_site.ingest.configs.base.ports import parse_port_list
+from _mcast_site.ingest.configs.base.transcribed import PortFeature
+from _mcast_site.model.devices import Device, Port, vlan_subject
+from _mcast_site.model.port_trees import switch_protocol
+from _mcast_site.model.tree_settings import INHERITED, Edge
+from _mcast_site.model.vlan_ranges import vlans
 from ..setting_index import Setting, SettingIndex
 from .statements import JUNOS_STATEMENT, MODES, OTHER_STATEMENTS, PROTOCOL_STATEMENTS, Scope, TreeStatement
 

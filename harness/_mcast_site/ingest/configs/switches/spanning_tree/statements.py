@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Flag, auto
 
-from multicast_harness._internal.site.tree_settings import Edge, TreeProtocol
+from _mcast_site.model.tree_settings import Edge, TreeProtocol
 from ..setting_index import CISCO_LIKE, COMWARE
 
 

@@ -6,12 +6,8 @@ of systemd and systemd-networkd, NetworkManager, dhclient, dhcpcd, Avahi, ntpd a
 
 from __future__ import annotations
 
-from multicast_harness._internal.facts.event_kinds import (
-    DHCP_FAILED,
-    LEASE_LOST,
-    NETWORKING_OFF,
-)
-from multicast_harness._internal.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import DHCP_FAILED, LEASE_LOST, NETWORKING_OFF
+from _mcast_site.facts.logs import EventKind
 from .rules import MessageRule, rule
 
 _INTERFACE = r"(?P<interface>[\w.-]{1,15})"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.logs import EventKind
+from _mcast_site.facts.logs import EventKind
 from . import corosync_messages, kernel_messages
 from .activity_messages import ACTIVITY_RULES
 from .headers import split_subsystem

@@ -12,16 +12,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.log_context import (
-    LogContext,
-    MessageTemplate,
-    Occurrence,
-    Severity,
-)
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.observation import Place
-from multicast_harness._internal.secrets import redact_journal
+from _mcast.secrets import redact_journal
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.log_context import LogContext, MessageTemplate, Occurrence, Severity
+from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.observation import Place
 from .activity_messages import ACTIVITY_RULES
 from .classifier import COROSYNC, Classifier, find_activity
 from .headers import Header, LogClock, resolve_host, split_any_line

@@ -7,7 +7,9 @@ That is deliberate for internal errors, such as failed allocations, locks and sy
 
 from __future__ import annotations
 
-from multicast_harness._internal.facts.event_kinds import (
+from _mcast.config import corosync_messages as shared
+from _mcast.config.corosync_messages import NODE_IDS, PEER_LINK
+from _mcast_site.facts.event_kinds import (
     NEEDS_RESTART,
     NO_OWN_NODE,
     NO_USABLE_NODE,
@@ -15,9 +17,7 @@ from multicast_harness._internal.facts.event_kinds import (
     UNLOADING,
     UNRESOLVED_ADDRESS,
 )
-from multicast_harness._internal.facts.logs import EventKind
-from multicast_harness._internal.site import corosync_messages as shared
-from multicast_harness._internal.site.corosync_messages import NODE_IDS, PEER_LINK
+from _mcast_site.facts.logs import EventKind
 from .rules import BANNER, Handling, routine, rule, warning
 
 _ADDRESS = r"(?P<address>[0-9A-Fa-f.:]{3,45})"

@@ -5,12 +5,8 @@ from __future__ import annotations
 import re
 from functools import cache
 
-from multicast_harness._internal.facts.logs import (
-    EventKind,
-    LogEvent,
-    classify_event,
-)
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
+from _mcast_site.facts.logs import EventKind, LogEvent, classify_event
+from _mcast_site.ingest.outputs.base.log_lines import is_log_line
 from . import corosync_messages
 from .headers import split_timestamp
 from .host_messages import PROGRAMS

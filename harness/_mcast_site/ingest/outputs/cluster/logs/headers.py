@@ -8,13 +8,8 @@ from collections.abc import Iterable
 from datetime import UTC, date, datetime
 from typing import TypeAlias, cast
 
-from multicast_harness._internal.ingest.outputs.base.calendar import (
-    ANY_TIMESTAMP,
-    MONTH,
-    parse_month,
-    parse_zone_s,
-)
-from multicast_harness._internal.ingest.outputs.base.log_lines import PROCESS_ID
+from _mcast_site.ingest.outputs.base.calendar import ANY_TIMESTAMP, MONTH, parse_month, parse_zone_s
+from _mcast_site.ingest.outputs.base.log_lines import PROCESS_ID
 
 Header: TypeAlias = tuple[str | None, str | None, str | None, str | None, str | None, str | None, str]
 """The timestamp up to the minute, the seconds, the zone, the host, the program, the level and the message.

@@ -7,7 +7,7 @@ remaining warnings and errors. If a program logs no severity, that rule matches 
 
 from __future__ import annotations
 
-from multicast_harness._internal.facts.event_kinds import (
+from _mcast_site.facts.event_kinds import (
     CPG_BLOCKED,
     FENCED_FOR_RESOURCE,
     FENCED_ON_REQUEST,
@@ -19,12 +19,8 @@ from multicast_harness._internal.facts.event_kinds import (
     UNIT_FAILED,
     VrrpError,
 )
-from multicast_harness._internal.facts.logs import EventKind
-from multicast_harness._internal.facts.pacemaker import (
-    PACEMAKER_DAEMONS,
-    PACEMAKER_HELPERS,
-    PACEMAKER_PROGRAMS,
-)
+from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.pacemaker import PACEMAKER_DAEMONS, PACEMAKER_HELPERS, PACEMAKER_PROGRAMS
 from . import kernel_messages
 from .rules import ALARM, Handling, MessageRule, routine, rule, warning
 

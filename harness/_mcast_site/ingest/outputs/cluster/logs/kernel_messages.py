@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.event_kinds import NO_ACTIVE_MEMBER
-from multicast_harness._internal.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import NO_ACTIVE_MEMBER
+from _mcast_site.facts.logs import EventKind
 from .rules import ALARM, ALARM_WORDS, Handling, routine, rule, warning
 
 GUEST_INTERFACE = re.compile(r"tap|veth|fw(?:br|pr|ln)|vnet|docker|virbr|cali|lxc|br-[0-9a-f]{12}|wl")

@@ -12,7 +12,7 @@ import re
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.facts.event_kinds import EventKind, LineOrder
+from _mcast_site.facts.event_kinds import EventKind, LineOrder
 from .rules import Entry, Handling
 
 _JITTER_S = 60.0

@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.facts.pacemaker import PACEMAKER_DAEMONS
-from multicast_harness._internal.facts.procedures import COROSYNC_GROUP, Procedure
-from multicast_harness._internal.site import corosync_messages as shared
+from _mcast.config import corosync_messages as shared
+from _mcast_site.facts.pacemaker import PACEMAKER_DAEMONS
+from _mcast_site.facts.procedures import COROSYNC_GROUP, Procedure
 from ..node_attributes import is_normal_attribute
 from .rules import Step
 

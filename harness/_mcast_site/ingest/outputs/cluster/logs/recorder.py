@@ -7,10 +7,10 @@ from collections import defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts.event_kinds import LineOrder
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.observation import Place
-from multicast_harness._internal.facts.procedures import Procedure, ProcedureStep
+from _mcast_site.facts.event_kinds import LineOrder
+from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.procedures import Procedure, ProcedureStep
 from .ordering import sort_entries
 from .rules import BANNER, Entry, Handling, Message
 

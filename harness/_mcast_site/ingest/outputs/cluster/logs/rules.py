@@ -8,8 +8,8 @@ from enum import Enum, auto
 from functools import cached_property
 from typing import NamedTuple, TypeAlias
 
-from multicast_harness._internal.facts.logs import EventKind
-from multicast_harness._internal.facts.procedures import Procedure
+from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.procedures import Procedure
 
 BANNER = "banner"
 """The detail of corosync's first message, which both a start and a configuration test log."""

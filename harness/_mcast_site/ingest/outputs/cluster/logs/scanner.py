@@ -8,19 +8,12 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 
-from multicast_harness._internal.facts import Fact, Place, TotemSettings
-from multicast_harness._internal.facts.event_kinds import (
-    NOISY_BOOT_S,
-    is_transitional,
-)
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.logs import (
-    EventKind,
-    NodeLog,
-    summarise_totem,
-)
-from multicast_harness._internal.facts.traffic import CorosyncVersion, VrrpInUse
-from multicast_harness._internal.ingest.outputs.base.symptoms import UNKNOWN_MESSAGE
+from _mcast_site.facts import Fact, Place, TotemSettings
+from _mcast_site.facts.event_kinds import NOISY_BOOT_S, is_transitional
+from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.logs import EventKind, NodeLog, summarise_totem
+from _mcast_site.facts.traffic import CorosyncVersion, VrrpInUse
+from _mcast_site.ingest.outputs.base.symptoms import UNKNOWN_MESSAGE
 from . import classifier
 from .classifier import COROSYNC, Classifier
 from .headers import (

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.log_context import Severity
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_routine
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.log_context import Severity
+from _mcast_site.ingest.outputs.base.log_lines import is_routine
 from .rules import ALARM, Handling
 
 _CLUSTER_STATE = frozenset(

@@ -9,16 +9,12 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.gaps import Gap
-from multicast_harness._internal.facts.log_context import Severity
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.symptoms import (
-    UNKNOWN_MESSAGE,
-    is_alarming,
-    mentions_state,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.gaps import Gap
+from _mcast_site.facts.log_context import Severity
+from _mcast_site.ingest.outputs.base.parsed_output import ParsedOutput
+from _mcast_site.ingest.outputs.base.symptoms import UNKNOWN_MESSAGE, is_alarming, mentions_state
+from _mcast_site.ingest.outputs.base.text import Line
 from .classifier import UNRELATED, Classifier, find_activity
 from .headers import split_line
 from .host_messages import PROGRAMS

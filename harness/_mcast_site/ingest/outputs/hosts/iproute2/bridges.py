@@ -6,14 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.outputs.base.records import (
-    Record,
-    child,
-    number_of,
-    records,
-    words_of,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.records import Record, child, number_of, records, words_of
+from _mcast_site.ingest.outputs.base.text import Line
 from .links import KIND_OPTIONS, MULTICAST_OPTION
 from .syntax import ListingParsers, ListingRecord, Options, Syntax, word, word_of
 

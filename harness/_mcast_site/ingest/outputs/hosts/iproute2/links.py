@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.outputs.base.records import Record, child, records, words_of
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.site.hosts import TUNNELS
+from _mcast.net.addresses import try_parse
+from _mcast_site.ingest.outputs.base.records import Record, child, records, words_of
+from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.hosts import TUNNELS
 from .syntax import MAC, OFF, ON, ListingParsers, ListingRecord, Options, Syntax, word, word_of
 
 MULTICAST_OPTION = re.compile(r"\bmcast_\w+ \d")

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.outputs.base.records import Record, child, records
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.records import Record, child, records
+from _mcast_site.ingest.outputs.base.text import Line
 from .syntax import IP, ListingParsers, ListingRecord, Options, Syntax, word_of
 
 REJECTING = ("blackhole", "unreachable", "prohibit", "throw")

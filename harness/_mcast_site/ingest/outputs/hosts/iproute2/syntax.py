@@ -11,8 +11,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.ingest.outputs.base.records import Record
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.records import Record
+from _mcast_site.ingest.outputs.base.text import Line
 
 Options = dict[str, str]
 """The values of options by keyword. A flag has the value ``ON``."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.changes.needs.service_files import CEPH_CONF, KEEPALIVED_CONF
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import PUBLIC
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
+from _mcast_site.changes.needs.service_files import CEPH_CONF, KEEPALIVED_CONF
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.versions import PUBLIC
+from _mcast_site.rollouts.procedures.ordering import proxmox
+from _mcast_site.rollouts.procedures.ordering.steps import StepTransition
 from .. import files
 from ..files import FileChange
 from ..model import CommandBlock, Instructions

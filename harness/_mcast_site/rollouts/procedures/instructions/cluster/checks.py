@@ -11,22 +11,15 @@ from dataclasses import replace
 from itertools import combinations
 from weakref import WeakKeyDictionary
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import Need
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.membership import ClusterMembership, derive_membership
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    link_addresses,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import (
-    assessment_of,
-    is_link_need,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
-from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
+from _mcast.config.cluster import ClusterConfig, Program, Transport
+from _mcast.config.corosync_keys import Trait, has_trait, split_key
+from _mcast_site.changes.needs.assessment import Assessment
+from _mcast_site.changes.needs.catalogue import Need
+from _mcast_site.changes.needs.delivery import Health
+from _mcast_site.changes.needs.membership import ClusterMembership, derive_membership
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, link_addresses
+from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of, is_link_need
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from .. import shell
 from ..model import ONLY_WAITS, CommandBlock
 from ..requirements import NeedRequirement, VotesRequirement

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.rollouts.procedures.ordering import proxmox
+from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from ..model import CommandBlock, Instructions
 from ..requirements import READ_BACK
 from .checks import await_block, health_blocks, nodes_by_votes_condition

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import chain
 
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.changes.needs.switching import outer_tag
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes
+from _mcast_site.changes.needs.switching import outer_tag
+from _mcast_site.rollouts.procedures.ordering.steps import StepTransition
+from _mcast_site.rollouts.procedures.ordering.transients import list_phases
 from ..files import quote
 from ..model import ONLY_WAITS, CommandBlock
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.scenario.cluster_config.editing import key_file
-from multicast_harness._internal.site.cluster import ClusterConfig
+from _mcast.config.cluster import ClusterConfig
+from _mcast.scenario.cluster_config.editing import key_file
+from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.rollouts.procedures.ordering.steps import StepTransition
 from ..files import quote
 from ..model import CommandBlock, Instructions, Outline
 from ..requirements import READ_BACK

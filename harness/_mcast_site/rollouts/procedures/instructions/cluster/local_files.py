@@ -5,28 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.reloading import (
-    STALE_PING_TIMERS,
-    needs_second_reload,
-    reload_rejection,
-)
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    is_same_config,
-    link_addresses,
-)
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.scenario.cluster_config.editing import (
-    file_text,
-    key_file,
-    text_with_version,
-    with_version,
-)
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.net.wire.membership import Address
+from _mcast.scenario.cluster_config.editing import file_text, key_file, text_with_version, with_version
+from _mcast.secrets import HIDDEN
+from _mcast_site.changes.needs.reloading import STALE_PING_TIMERS, needs_second_reload, reload_rejection
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config, link_addresses
+from _mcast_site.rollouts.procedures.ordering import proxmox
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from .. import files
 from ..files import FileChange, quote
 from ..model import CommandBlock, Instructions, Outline

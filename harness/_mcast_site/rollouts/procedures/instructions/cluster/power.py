@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.text import join_names
+from _mcast.text import join_names
+from _mcast_site.changes.needs.state import SiteState
 from ..model import CommandBlock, Outline, manual_block
 from ..networks import NO_PENDING_CHANGES
 from ..requirements import READ_BACK

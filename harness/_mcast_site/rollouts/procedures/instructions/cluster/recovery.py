@@ -6,10 +6,10 @@ it exits if it starts without its address. With udp, it can abort while the repa
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring
-from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
+from _mcast_site.changes.needs.predicted_health import forms_ring
+from _mcast_site.changes.needs.state import SiteState, is_same_config
+from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of
+from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from ..model import CommandBlock
 from .checks import await_lines, recovery_limit_s
 from .services import Stack, restart_block, start_blocks

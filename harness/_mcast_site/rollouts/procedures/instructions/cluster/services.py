@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import Enum, auto
 
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes
+from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of
 from ..files import quote
 from ..model import CommandBlock
 

@@ -8,19 +8,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.reloading import reloaded
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    is_same_config,
-    parse_address,
-)
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.scenario.cluster_config.editing import file_text, with_version
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.text import join_names
+from _mcast.config.cluster import ClusterConfig, Program
+from _mcast.scenario.cluster_config.editing import file_text, with_version
+from _mcast.scenario.cluster_config.old_versions import CURRENT_VERSION
+from _mcast.text import join_names
+from _mcast_site.changes.needs.reloading import reloaded
+from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config, parse_address
+from _mcast_site.rollouts.procedures.ordering import proxmox
+from _mcast_site.rollouts.procedures.ordering.steps import StepTransition
 from .. import files
 from ..files import FileChange, quote
 from ..model import ONLY_WAITS, CommandBlock, Instructions, Outline

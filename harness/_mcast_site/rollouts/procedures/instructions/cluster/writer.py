@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
+from _mcast.config.cluster import ClusterConfig
+from _mcast.scenario.cluster_config.editing import with_version
+from _mcast_site.changes.needs.state import SiteState, is_same_config
+from _mcast_site.rollouts.procedures.ordering import proxmox
+from _mcast_site.rollouts.procedures.ordering.steps import (
     StepAction,
     StepTransition,
     perform,
     perform_in_turn,
     with_undo_versions,
 )
-from multicast_harness._internal.scenario.cluster_config.editing import with_version
-from multicast_harness._internal.site.cluster import ClusterConfig
 from ..model import CommandBlock, Instructions, Outline
 from ..requirements import COROSYNC_RUNS, READ_BACK, DaemonRequirement
 from . import guests, local_files, power, services, shared_file

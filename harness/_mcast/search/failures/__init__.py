@@ -1,0 +1,1 @@
+"""The components of a network that can fail, for the fault search and the audit."""

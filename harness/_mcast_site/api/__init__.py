@@ -1,0 +1,4 @@
+"""The functions of the site tools that ``multicast_harness`` exports, and that the commands also call.
+
+The functions return result objects and raise ``HarnessError``. They never print or exit.
+"""

@@ -1,0 +1,1 @@
+"""The options that several commands of the site tools share."""
