@@ -1,7 +1,8 @@
 """Print the test folders and files of a package: ``python -m tests.packages changes/needs``.
 
 The tests of a package are its mirrored folder in ``tests/unit``, or that of the nearest enclosing package,
-and the entries in ``packages.txt``. ``make test-package`` passes them to pytest.
+and the entries in ``packages.txt``. A name such as ``cli`` selects that part of both private packages.
+``make test-package`` passes them to pytest.
 """
 
 from __future__ import annotations
@@ -10,11 +11,12 @@ import argparse
 from difflib import get_close_matches
 from pathlib import Path, PurePosixPath
 
+from multicast_harness.shipped import PACKAGES
 from support import REPOSITORY
 
 TESTS = REPOSITORY / "tests"
 UNIT_TESTS = TESTS / "unit"
-SOURCE = REPOSITORY / "harness/multicast_harness"
+SOURCE = REPOSITORY / "harness"
 GENERAL = "general"
 """The entry of the table for the tests that belong to no single package."""
 
@@ -32,7 +34,7 @@ def read_table() -> dict[str, list[str]]:
 def normalise(name: str) -> str:
     """Convert a file path or an import path to the form of the table, such as ``changes/needs``."""
     parts = PurePosixPath(name.removesuffix(".py").replace(".", "/")).parts
-    for root in (SOURCE.name, "_internal"):
+    for root in PACKAGES:
         if root in parts:
             parts = parts[parts.index(root) + 1 :]
     return "/".join(part for part in parts if part != "__init__")

@@ -2,7 +2,7 @@
 
 python -m benchmarks.accuracy.mutation TARGET ... [--sample N [--seed N]] [--tests PATH ...] [--detected FILE]
 
-A target is a module or folder below _internal, such as net/protocols/querier, or a whole area:
+A target is a module or folder below _mcast or _mcast_site, such as net/protocols/querier, or a whole area:
 
   verdicts   the evaluation of expectations, with the tests that are not marked slow or lab
   simulator  the review of a run, the planning of controls and snooping, with the quick tests

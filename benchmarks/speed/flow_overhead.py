@@ -20,8 +20,8 @@ import tempfile
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-import multicast_harness
 from benchmarks.speed.user_programs import dead_querier, measure
+from multicast_harness import shipped
 
 LIMIT = 0.10
 WATCH = "_mcast/engine/netns/workloads/multicast_watch/watch.py"
@@ -48,7 +48,8 @@ def serve(folder: str) -> None:
 
 
 def start_worker(folder: Path, *, observes: bool) -> subprocess.Popen[str]:
-    shutil.copytree(Path(multicast_harness.__file__).parent, folder / "multicast_harness")
+    for package in shipped.source_folders():
+        shutil.copytree(package, folder / package.name)
     if not observes:
         with (folder / WATCH).open("a") as file:
             file.write("MulticastWatch.add = lambda self, host: None\n")

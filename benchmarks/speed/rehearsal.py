@@ -146,7 +146,7 @@ def prepare(checkout: Path) -> None:
     done = run_python(checkout, ROOT, "-c", "import multicast_harness; print(multicast_harness.__path__[0])")
     if done.stdout.strip() != str(package):
         sys.exit(f"cannot import {package}; give the root folder of a checkout")
-    run_python(checkout, ROOT, "-m", "compileall", "-q", str(package))
+    run_python(checkout, ROOT, "-m", "compileall", "-q", str(package.parent))
 
 
 def run_timed(checkout: Path, folder: Path, *arguments: str) -> TimedRun:

@@ -8,7 +8,6 @@ import math
 import sys
 
 import pytest
-
 from multicast_harness import Budget, Faults, Lab, Nemesis, SearchFailure
 
 pytestmark = pytest.mark.needs("redis-server", "redis-sentinel", "redis-cli")

@@ -18,9 +18,9 @@ if TYPE_CHECKING:
 
 def load_command(name: str) -> click.Command:
     """Return a subcommand of ``mcast`` that the site tools implement."""
-    from _mcast_site.cli import commands as site_commands  # noqa: PLC0415
+    from _mcast_site.cli import commands  # noqa: PLC0415
 
-    return site_commands.load_command(name)
+    return commands.load_command(name)
 
 
 def load_inspector() -> HostInspector:

@@ -20,6 +20,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
 
+from multicast_harness.shipped import PACKAGES
+
 SYSTEMS = {"linux": "Linux", "darwin": "Darwin", "win32": "Windows"}
 _STUBS = Path(find_spec("mypy").origin).parent / "typeshed" / "stdlib"
 
@@ -88,7 +90,7 @@ def _hide_linux_files(event: str, arguments: tuple[object, ...]) -> None:
 
 def simulate(platform: str) -> None:
     """Simulate a value of ``sys.platform`` for the modules of the harness that are imported from now on."""
-    warnings.filterwarnings("error", category=EncodingWarning, module="multicast_harness")
+    warnings.filterwarnings("error", category=EncodingWarning, module="|".join(PACKAGES))
     if platform == "linux":
         return
     replaced = {
@@ -102,7 +104,7 @@ def simulate(platform: str) -> None:
     def simulated_import(name, namespace=None, local_names=None, fromlist=(), level=0):
         importer = (namespace or {}).get("__name__", "")
         package = name.partition(".")[0]
-        if not importer.startswith("multicast_harness") or package == "multicast_harness":
+        if importer.partition(".")[0] not in PACKAGES or package in PACKAGES:
             return real_import(name, namespace, local_names, fromlist, level)
         if (name, platform) == ("msvcrt", "win32"):
             return SimpleNamespace(locking=_locking, LK_NBLCK=2)

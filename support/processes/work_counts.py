@@ -11,6 +11,8 @@ import sys
 from collections import Counter
 from pathlib import Path
 
+from multicast_harness.shipped import PACKAGES
+
 _MODULES = {"mcast": "multicast_harness", "pytest": "pytest"}
 
 
@@ -44,7 +46,7 @@ def _main() -> None:
     try:
         runpy.run_module(_MODULES[program], run_name="__main__")
     finally:
-        counts["modules"] = sum(name.startswith("multicast_harness.") for name in sys.modules)
+        counts["modules"] = sum(name.partition(".")[0] in PACKAGES for name in sys.modules)
         Path(result).write_text(json.dumps(counts), encoding="utf-8")
 
 

@@ -10,6 +10,7 @@ import pytest
 
 from _mcast.engine.netns import NetnsBackend
 from _mcast.errors import ExitCode, HostError
+from multicast_harness.shipped import PACKAGES, PRIVATE_PACKAGES
 from support.processes.transcripts import save_files
 from tests.installed.conftest import ROOT, Installed
 
@@ -17,6 +18,13 @@ pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("one environment with th
 
 SHIPPED = "scenarios/querier-missing/short-test-passes.scenario.yaml"
 TEST = "from harness.tool import helper\n\n\ndef test_helper():\n    assert helper() == 'theirs'\n"
+LIST_REWRITTEN_MODULES = """\
+import pathlib, sys
+
+def pytest_sessionfinish():
+    names = [name for name, module in sys.modules.items() if "@pytest_ar" in getattr(module, "__dict__", ())]
+    pathlib.Path("rewritten").write_text(" ".join(names))
+"""
 
 
 def write(folder: Path, files: dict[str, str]) -> None:
@@ -38,6 +46,54 @@ def first_scenario(tmp_path: Path) -> str:
 def test_development_package_is_not_installed(installed: Installed, package: str) -> None:
     ran = installed("python", "-c", f"import {package}")
     assert f"No module named '{package}'" in ran.stderr
+
+
+def test_start_of_python_imports_no_package_of_the_harness(installed: Installed, environment: Path) -> None:
+    ran = installed("python", "-X", "importtime", "-c", "pass")
+    assert "| site" in ran.stderr
+    assert not any(package in ran.stderr for package in PACKAGES)
+    assert list(environment.glob("lib/*/site-packages/*.pth")) == []
+
+
+def test_pytest_rewrites_only_the_public_package(
+    installed: Installed, first_scenario: str, tmp_path: Path
+) -> None:
+    write(tmp_path, {"conftest.py": LIST_REWRITTEN_MODULES})
+    ran = installed("pytest", "--harness-backend", "model", first_scenario)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    rewritten = set((tmp_path / "rewritten").read_text(encoding="utf-8").split())
+    assert "conftest" in rewritten
+    assert [name for name in rewritten if name.startswith(PRIVATE_PACKAGES)] == []
+
+
+def test_scenario_runs_without_the_site_tools(
+    installed: Installed, first_scenario: str, tmp_path: Path
+) -> None:
+    write(tmp_path, {"no_site_tools.py": "import sys\nsys.modules['_mcast_site'] = None\n"})
+    ran = installed(
+        "python", "-m", "pytest", "-p", "no_site_tools", "--harness-backend=model", first_scenario
+    )
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    assert "2 passed" in ran.stdout
+
+
+@pytest.mark.parametrize(
+    ("options", "exit_code", "text"),
+    [
+        (["--help"], 0, "--harness-backend"),
+        (["--markers"], 0, "mcast_lab"),
+        (["--fixtures"], 0, "mcast_lab"),
+        ([], 4, "make test"),
+    ],
+)
+def test_pytest_in_a_clone_works_without_the_dev_extra(
+    installed: Installed, tmp_path: Path, options: list[str], exit_code: int, text: str
+) -> None:
+    for name in ("pyproject.toml", "support", "tests"):
+        (tmp_path / name).symlink_to(ROOT / name)
+    ran = installed("pytest", *options)
+    assert ran.returncode == exit_code, ran.stdout + ran.stderr
+    assert text in ran.stdout + ran.stderr
 
 
 def test_html_report_works_without_a_checkout(installed: Installed, tmp_path: Path) -> None:

@@ -7,7 +7,6 @@ import re
 from _mcast.reporting.html.vocabulary import WORD_LIST, words_in
 from multicast_harness import shipped
 
-ROOT = WORD_LIST.parents[2]
 NOT_IN_REPORTS = {"cli", "collect", "diagnosis", "facts", "probes", "ingest", "engine/kernels", "secrets"}
 """The packages and modules whose strings never appear in an anonymised report."""
 FORMAT_MODULES = {"re", "struct"}
@@ -34,13 +33,14 @@ def message_literals(node):
 
 def own_texts():
     """Yield the package's messages, the text of its profiles, and the keys of scenario files."""
-    for file in ROOT.rglob("*"):
-        if any(file.is_relative_to(ROOT / package) for package in NOT_IN_REPORTS):
-            continue
-        if file.suffix == ".py":
-            yield from message_literals(ast.parse(file.read_text(encoding="utf-8")))
-        elif file.suffix == ".yaml":
-            yield REFERENCE.sub("", file.read_text(encoding="utf-8"))
+    for root in shipped.source_folders(shipped.PRIVATE_PACKAGES):
+        for file in root.rglob("*"):
+            if any(file.is_relative_to(root / package) for package in NOT_IN_REPORTS):
+                continue
+            if file.suffix == ".py":
+                yield from message_literals(ast.parse(file.read_text(encoding="utf-8")))
+            elif file.suffix == ".yaml":
+                yield REFERENCE.sub("", file.read_text(encoding="utf-8"))
     schema = json.loads((shipped.folder("schema") / "scenario.schema.json").read_text(encoding="utf-8"))
     for definition in schema["$defs"].values():
         yield from definition.get("properties", ())

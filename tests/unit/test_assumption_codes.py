@@ -8,14 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from _mcast import assumptions
 from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
 from _mcast.engine.runner import plan_file
 from _mcast.errors import ScenarioError
 from _mcast.plan.build import build_all
 from _mcast.reporting.html.assumptions import anonymized, for_customer
 
-SOURCE = Path(assumptions.__file__).parent
+SOURCE = Path(__file__).parents[2] / "harness"
 REFERENCE = Path(__file__).parents[2] / "docs/reference/assumptions.md"
 SCENARIO = """\
 scenario: A switch with unverified defaults

@@ -49,7 +49,7 @@ def test_every_test_module_belongs_to_a_package_or_is_general(top_level_names):
         "changes.needs.tracer",
         "_mcast_site.changes.needs",
         "./harness/_mcast_site/changes/needs/__init__.py",
-        pytest.param(str(SOURCE / "_internal/changes/needs/tracer.py"), id="absolute path"),
+        pytest.param(str(SOURCE / "_mcast_site/changes/needs/tracer.py"), id="absolute path"),
     ],
 )
 def test_each_form_of_a_name_selects_the_mirrored_and_the_listed_folders(name, capsys):

@@ -1,7 +1,8 @@
-"""The boundary between the public modules and ``_internal``."""
+"""The boundaries between the public package, the harness and the site tools."""
 
 import ast
 import re
+import tomllib
 from importlib import import_module
 from pathlib import Path
 
@@ -10,9 +11,12 @@ import networkx as nx
 import pytest
 
 import multicast_harness
+from multicast_harness.shipped import PACKAGES, PRIVATE_PACKAGES
+from support import REPOSITORY
 
 PACKAGE = Path(multicast_harness.__file__).parent
-SOURCES = sorted((PACKAGE / "_internal").rglob("*.py"))
+ROOT = PACKAGE.parent
+SOURCES = sorted(path for package in PRIVATE_PACKAGES for path in (ROOT / package).rglob("*.py"))
 
 
 def undocumented(node, name):
@@ -35,11 +39,23 @@ def test_package_contains_only_the_public_modules():
     modules = {path.stem for path in PACKAGE.glob("*.py")}
     packages = {path.parent.name for path in PACKAGE.glob("*/__init__.py")}
     assert modules == {"__init__", "__main__", "extend", "mininet"}
-    assert packages == {"_internal", "shipped"}
+    assert packages == {"shipped"}
+
+
+def test_type_checkers_cover_every_package():
+    settings = tomllib.loads((REPOSITORY / "pyproject.toml").read_text("utf-8"))
+    assert sorted(path.parent.name for path in ROOT.glob("*/py.typed")) == sorted(PACKAGES)
+    assert tuple(settings["tool"]["mypy"]["packages"]) == PACKAGES
+
+
+def test_one_module_of_the_harness_names_the_site_tools():
+    """The import contract does not see a computed import."""
+    found = [path.name for path in (ROOT / "_mcast").rglob("*.py") if b"_mcast_site" in path.read_bytes()]
+    assert found == ["site_tools.py"]
 
 
 def test_internal_modules_have_plain_names():
-    names = {part for path in SOURCES for part in path.relative_to(PACKAGE / "_internal").parts}
+    names = {part for path in SOURCES for part in path.relative_to(ROOT).parts[1:]}
     assert {name for name in names if name.startswith("_")} == {"__init__.py", "__main__.py"}
 
 
@@ -48,14 +64,14 @@ def test_no_module_imports_a_private_name_of_another_module():
     found = []
     for path in SOURCES:
         for node in ast.walk(ast.parse(path.read_text("utf-8"))):
-            if isinstance(node, ast.ImportFrom) and (node.level or node.module.startswith(PACKAGE.name)):
+            if isinstance(node, ast.ImportFrom) and (node.level or node.module.startswith(PACKAGES)):
                 found += [(path.name, alias.name) for alias in node.names if re.match("_[^_]", alias.name)]
-    assert [entry for entry in found if entry[1] != "_internal"] == []
+    assert found == []
 
 
 def test_package_has_no_import_cycle():
     """Imports inside functions and for type checking count too."""
-    imports = grimp.build_graph("multicast_harness", cache_dir=None)
+    imports = grimp.build_graph(*PACKAGES, cache_dir=None)
     graph = nx.DiGraph()
     for module in imports.modules:
         graph.add_edges_from((module, other) for other in imports.find_modules_directly_imported_by(module))
@@ -68,7 +84,7 @@ def test_package_has_no_import_cycle():
 def test_internal_definitions_have_docstrings():
     missing = []
     for path in SOURCES:
-        missing += undocumented(ast.parse(path.read_text("utf-8")), str(path.relative_to(PACKAGE)))
+        missing += undocumented(ast.parse(path.read_text("utf-8")), str(path.relative_to(ROOT)))
     assert missing == []
 
 

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from itertools import product
 from pathlib import Path
 
+from multicast_harness.shipped import PRIVATE_PACKAGES
 from support import REPOSITORY
 
-PACKAGE = "_mcast"
-SOURCE = REPOSITORY / "harness/multicast_harness/_internal"
+SOURCE = REPOSITORY / "harness"
 _WITHOUT_DECISIONS = ("__init__", "causes", "conclusions", "phrases")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Topic:
-    """Folders or modules below ``SOURCE``, and glob patterns for their tests."""
+    """Folders or modules below a private package, and glob patterns for their tests."""
 
     sources: tuple[str, ...]
     tests: tuple[str, ...]
@@ -97,7 +98,11 @@ _BOOT_CHECK = Topic(
     tests=("tests/unit/rollouts/boot_check", "tests/model/changes/test_boot_*.py"),
 )
 _COMMAND_TRACE = Topic(
-    sources=("rollouts/boot_check/command_trace", "site/scripts/file_commands", "site/scripts/shell_syntax"),
+    sources=(
+        "rollouts/boot_check/command_trace",
+        "model/scripts/file_commands",
+        "model/scripts/shell_syntax",
+    ),
     tests=("tests/unit/rollouts/boot_check", "tests/unit/model/test_script_commands.py"),
 )
 _NEEDS = Topic(
@@ -113,20 +118,20 @@ AREAS = {
 
 
 def find_modules(paths: Iterable[str]) -> list[str]:
-    """Return the import paths of the modules in folders or files below ``SOURCE``. ``.py`` is optional."""
+    """Return the import paths of the modules in folders or files of either package. ``.py`` is optional."""
     modules = set()
-    for path in paths:
-        location = SOURCE / path
+    for path, package in product(paths, PRIVATE_PACKAGES):
+        location = SOURCE / package / path
         files = location.rglob("*.py") if location.is_dir() else [location.with_suffix(".py")]
         for file in files:
             if file.exists() and file.stem not in _WITHOUT_DECISIONS:
-                modules.add(".".join((PACKAGE, *file.relative_to(SOURCE).with_suffix("").parts)))
+                modules.add(".".join(file.relative_to(SOURCE).with_suffix("").parts))
     return sorted(modules)
 
 
 def module_path(module: str) -> str:
     """Return the file of a module, relative to ``SOURCE``."""
-    return module.removeprefix(f"{PACKAGE}.").replace(".", "/") + ".py"
+    return module.replace(".", "/") + ".py"
 
 
 def select(targets: list[str]) -> tuple[Area, list[str]]:
@@ -138,7 +143,7 @@ def select(targets: list[str]) -> tuple[Area, list[str]]:
     for target in targets:
         found = AREAS[target].find_modules() if target in AREAS else find_modules([target])
         if not found:
-            raise ValueError(f"{target} is neither an area ({', '.join(AREAS)}) nor a path below {SOURCE}")
+            raise ValueError(f"{target} is neither an area ({', '.join(AREAS)}) nor a path in a package")
         modules.update(found)
     for area in AREAS.values():
         if modules.issubset(area.find_modules()):

@@ -1,4 +1,4 @@
-"""The functions that the ``multicast_harness`` package exports, and that the command line also calls.
+"""The functions of the harness that ``multicast_harness`` exports, and that the commands also call.
 
 The functions return result objects and raise ``HarnessError``. They never print or exit.
 """

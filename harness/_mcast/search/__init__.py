@@ -1,1 +1,1 @@
-"""Search the variations of a scenario for fixes, single points of failure and harmful sequences of faults."""
+"""Search for sequences of faults that fail a scenario or break an invariant."""

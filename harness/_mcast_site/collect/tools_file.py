@@ -8,22 +8,23 @@ from collections.abc import Iterator
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 
-PARTS = ("collect", "diagnosis", "facts", "net", "probes", "site")
-"""The packages that are bundled into the probe tool archive.
-
-These packages depend only on the standard library, as enforced by the import contract.
-"""
-_MODULES = (
-    "__init__.py",
-    "assumptions.py",
-    "errors.py",
-    "files.py",
-    "secrets",
-    "site_options.py",
-    "streams.py",
-    "terminal.py",
-    "text.py",
-)
+_CONTENTS = {
+    "multicast_harness": ("__init__.py",),
+    "_mcast": (
+        "assumptions.py",
+        "config",
+        "errors.py",
+        "files.py",
+        "net",
+        "platform_names.py",
+        "secrets",
+        "streams.py",
+        "terminal.py",
+        "text.py",
+    ),
+    "_mcast_site": ("collect", "diagnosis", "facts", "model", "probes", "site_options.py"),
+}
+"""The contents of the file by package. An import contract limits them to the standard library."""
 _MAIN = """\
 import sys
 
@@ -41,16 +42,17 @@ _DATE = (1980, 1, 1, 0, 0, 0)
 
 def build_tools_file() -> bytes:
     """Return the content of the tools file. This also works when running from a tools file."""
-    root = files("multicast_harness")
-    sources = dict(_sources(root / "__init__.py", ()))
-    for name in (*_MODULES, *PARTS):
-        sources.update(_sources(root / "_internal" / name, ("_internal",)))
+    sources: dict[tuple[str, ...], bytes] = {}
+    for package, names in _CONTENTS.items():
+        sources[package, "__init__.py"] = b""  # zipimport would not find a namespace package
+        for name in names:
+            sources.update(_sources(files(package) / name, (package,)))
     output = io.BytesIO()
     output.write(SHEBANG)
     with zipfile.ZipFile(output, "w", zipfile.ZIP_DEFLATED) as archive:
         archive.writestr(_entry("__main__.py"), _MAIN)
         for parts in sorted(sources):
-            archive.writestr(_entry("/".join(("multicast_harness", *parts))), sources[parts].read_bytes())
+            archive.writestr(_entry("/".join(parts)), sources[parts])
     return output.getvalue()
 
 
@@ -61,11 +63,11 @@ def _entry(name: str) -> zipfile.ZipInfo:
     return entry
 
 
-def _sources(entry: Traversable, parents: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], Traversable]]:
-    """Yield each module in or below an entry, with the components of its path."""
+def _sources(entry: Traversable, parents: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], bytes]]:
+    """Yield the path components and the content of each module in or below an entry."""
     parts = (*parents, entry.name)
     if entry.is_dir():
         for child in entry.iterdir():
             yield from _sources(child, parts)
     elif entry.name.endswith(".py"):
-        yield parts, entry
+        yield parts, entry.read_bytes()

@@ -1,16 +1,28 @@
-"""Locate the bundled scenarios, topologies, schemas and example sites.
+"""Locate the files of this distribution: its packages, and the bundled scenarios and examples.
 
-In an installation from a wheel, they are in this package's folder. In a checkout or an editable installation
-(``pip install --editable``), they are at the root of the checkout. This module only computes paths and reads
-no files.
+In an installation from a wheel, the bundled files are in this package's folder. In a checkout or an editable
+installation (``pip install --editable``), they are at the root of the checkout. This module only computes
+paths and reads no files.
 """
 
 from __future__ import annotations
 
+from importlib.util import find_spec
 from pathlib import Path
 
+PRIVATE_PACKAGES = ("_mcast", "_mcast_site")
+PACKAGES = ("multicast_harness", *PRIVATE_PACKAGES)
 _HERE = Path(__file__).parent
 _CHECKOUT = _HERE.parents[2]
+
+
+def source_folders(packages: tuple[str, ...] = PACKAGES) -> list[Path]:
+    """Return the folders of the installed packages, without importing them."""
+    folders: list[Path] = []
+    for package in packages:
+        if spec := find_spec(package):
+            folders += map(Path, spec.submodule_search_locations or ())
+    return folders
 
 
 def folder(name: str) -> Path:

@@ -40,7 +40,7 @@ sys.exit(pytest.main(["-p", "_mcast.pytest_plugin", "--harness-require"]))
 """
 """Runs pytest, and logs the imports of its process and of the labs, which inherit the finder."""
 UNNEEDED = (
-    "site.cluster",
+    "config.cluster",
     "plan.workloads.corosync",
     "plan.workloads.tool_kinds",
     "scenario.cluster_config",
@@ -55,8 +55,6 @@ UNNEEDED = (
     "analysis.comparison.compare",
     "reporting.html",
     "secrets",
-    "ingest",
-    "diagnosis",
 )
 
 
@@ -80,5 +78,11 @@ def test_plain_scenario_loads_only_the_simulator_core(
     assert ran.returncode == 0, ran.stdout + ran.stderr
     imports = dict(map(str.split, (tmp_path / "imports").read_text(encoding="utf-8").splitlines()))
     assert f"{INTERNAL}.engine.netns.lab" in imports
-    assert not imports.keys() & {"networkx", "rich", "jinja2", *(f"{INTERNAL}.{name}" for name in UNNEEDED)}
+    assert not imports.keys() & {
+        "_mcast_site",
+        "networkx",
+        "rich",
+        "jinja2",
+        *(f"{INTERNAL}.{name}" for name in UNNEEDED),
+    }
     assert [name for name, time in imports.items() if time == "late"] == []

@@ -4,14 +4,13 @@ from pathlib import Path
 
 import pytest
 
-import multicast_harness
 from _mcast.analysis.verdicts.defaults import vendor_defaults
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.build import build_all
 from _mcast.scenario.profiles import load
-from _mcast.scenario.profiles.loader import QUERIER, SETTINGS
+from _mcast.scenario.profiles.loader import FOLDER, QUERIER, SETTINGS
 
 SCENARIO = """\
 scenario: Unverified defaults
@@ -57,7 +56,7 @@ def test_a_failure_names_the_deciding_defaults_at_their_lines(outcome):
     assert failed.status is Status.FAILED
     assert settings(failed) == {"unregistered", "flood_until", "membership_interval"}
     for assumption in failed.assumptions:
-        profile = Path(multicast_harness.__file__).parent / "_internal" / "scenario" / assumption.file
+        profile = FOLDER.parent / assumption.file
         line = profile.read_text(encoding="utf-8").splitlines()[assumption.line - 1]
         assert line.startswith(assumption.text.partition(":")[0])
         assert "verified: false" in line

@@ -101,7 +101,7 @@ def test_sources_and_default_tests_exist(area):
 def test_path_selects_one_module_and_its_area(target, area, path):
     selected, modules = select([target])
     assert selected is AREAS[area]
-    assert [module_path(module) for module in modules] == [path]
+    assert [module_path(module).partition("/")[2] for module in modules] == [path]
 
 
 @pytest.mark.parametrize("targets", [["controls"], ["plan/build"], ["plan/controls", "changes/needs"]])

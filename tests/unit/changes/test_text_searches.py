@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from multicast_harness import _internal
+from _mcast_site import changes
 
-SOURCE = Path(_internal.__file__).parent
+SOURCE = Path(changes.__file__).parents[1]
 REMAINING = {
     "changes/change_check/host_ports.py": 1,
     "changes/change_check/hosts/changes.py": 1,

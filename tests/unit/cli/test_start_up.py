@@ -12,7 +12,6 @@ import pytest
 from _mcast.cli import _COMMANDS
 
 ROOT = Path(__file__).parents[3]
-INTERNAL = "_mcast"
 PARTS = {
     "case",
     "rollouts",
@@ -22,6 +21,7 @@ PARTS = {
     "changes.tickets",
     "search",
     "search.faults",
+    "model",
     "emit",
     "health",
     "ingest",
@@ -32,19 +32,20 @@ PARTS = {
     "testing.calibration",
 }
 """The packages that a scenario does not need."""
-READING = {"case", "health", "ingest", "diagnosis", "collect", "facts"}
+READING = {"model", "case", "health", "ingest", "diagnosis", "collect", "facts"}
 COMMAND_PARTS = {
     "collect listen omping ssmping asmping ssmpingd mcfirst tools": {
         "collect",
+        "model",
         "probes",
         "diagnosis",
         "facts",
     },
     "import read": READING,
     "diagnose": {*READING, "search", "emit"},
-    "audit emit": {"search", "emit"},
-    "fix report": {"search", "emit", "changes.change_check"},
-    "search": {"search", "search.faults", "emit"},
+    "audit emit": {"search", "emit", "model"},
+    "fix": {"search", "emit", "model", "changes.change_check"},
+    "search": {"search", "search.faults"},
     "calibrate": {"testing.calibration"},
 }
 """The parts that commands import before they read their input. The other commands import none."""
@@ -75,8 +76,7 @@ FOR_FEW = (
 )
 FOR_OTHER_COMMANDS = (
     "pytest",
-    "_mcast_site.ingest.outputs",
-    "_mcast_site.diagnosis",
+    "_mcast_site",
 )
 
 
@@ -109,7 +109,7 @@ def test_help_needs_neither_yaml_nor_pydantic(asked: str) -> None:
 
 def test_completion_of_a_command_name_imports_no_command() -> None:
     code = (
-        f"import atexit, sys; from {INTERNAL}.cli import main; "
+        "import atexit, sys; from _mcast.cli import main; "
         "atexit.register(lambda: print(*sys.modules)); main()"
     )
     request = {"_MCAST_COMPLETE": "bash_complete", "COMP_WORDS": "mcast ch", "COMP_CWORD": "1"}
@@ -127,8 +127,8 @@ def test_prediction_with_alternatives_imports_no_cluster_code_or_other_part() ->
         "predict", "--no-cache", str(ROOT / "scenarios/querier-missing/juniper-ex.scenario.yaml")
     )
 
-    assert f"{INTERNAL}.analysis.explanation.trace" in modules
-    assert not modules & {f"{INTERNAL}.{name}" for name in ("site.cluster", "site.devices", "net.wire.totem")}
+    assert "_mcast.analysis.explanation.trace" in modules
+    assert not modules & {"_mcast.config.cluster", "_mcast.net.wire.totem", "_mcast_site"}
     assert parts_of(modules) == set()
     assert "platformdirs" not in modules
 
@@ -142,14 +142,14 @@ def test_diagnosis_with_fix_and_page_imports_only_what_its_input_needs(tmp_path:
         "diagnose", str(case / "old"), str(case / "omping.txt"), "--within", "600", *outputs, exit_code=1
     )
 
-    assert {f"{INTERNAL}.emit.differences.junos", f"{INTERNAL}.reporting.diagram.rows"} <= modules
+    assert {"_mcast_site.emit.differences.junos", "_mcast.reporting.diagram.rows"} <= modules
     unneeded = ("emit.differences.cisco", "changes.change_check.gate", "replica.kernel_state")
-    assert not modules & {*FOR_LABS, *(f"{INTERNAL}.{name}" for name in unneeded)}
+    assert not modules & {*FOR_LABS, *(f"_mcast_site.{name}" for name in unneeded)}
 
 
 def parts_of(modules: set[str]) -> set[str]:
     """Return the parts other than the simulator that contain any of the modules."""
-    return {part for part in PARTS if f"{INTERNAL}.{part}" in modules}
+    return {part for part in PARTS if {f"_mcast.{part}", f"_mcast_site.{part}"} & modules}
 
 
 @pytest.mark.parametrize(
@@ -159,7 +159,7 @@ def parts_of(modules: set[str]) -> set[str]:
 @pytest.mark.slow
 def test_loading_a_command_imports_only_its_parts(commands: str, allowed: set[str]) -> None:
     code = (
-        f"import sys; from {INTERNAL}.cli import cli\n"
+        "import sys; from _mcast.cli import cli\n"
         "for name in sys.argv[1:]: assert cli.get_command(None, name)\n"
         "print(*sys.modules)"
     )

@@ -11,7 +11,7 @@ from _mcast.cli import execute
 from _mcast.errors import ExitCode
 
 ROOT = Path(__file__).parents[3]
-SOURCE = ROOT / "harness/multicast_harness/_internal"
+SOURCE = ROOT / "harness/_mcast"
 PAGE = (ROOT / "docs/internals/tour.md").read_text(encoding="utf-8")
 NAMED = r"`([\w/]+\.py)` \(`(\w+)`\)"
 
@@ -66,7 +66,7 @@ def test_run_of_the_readme_scenario_calls_the_modules_in_the_listed_order(tmp_pa
     for function in called:
         is_function = function.co_flags & inspect.CO_OPTIMIZED  # An import also runs the bodies of classes.
         if is_function:
-            path = Path(function.co_filename).as_posix().rpartition("/_internal/")[2]
+            path = Path(function.co_filename).as_posix().rpartition("/_mcast/")[2]
             first_calls.setdefault((path, function.co_qualname.partition(".")[0]))
     assert code is ExitCode.PASSED
     assert len(stops) == 20

@@ -303,3 +303,10 @@ print(second, try_lock(folder) is not None, try_lock(folder / "missing"), os.lis
     done = python(platform, tmp_path, code)
 
     assert done.stdout == "None True None []\n", done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("module", ["_mcast.streams", "_mcast_site.probes.__main__"])
+def test_simulation_applies_to_each_private_package(module, tmp_path):
+    ran = python("darwin", tmp_path, f"import {module} as module; print(module.sys.platform)")
+    assert ran.stdout == "darwin\n", ran.stderr

@@ -1,15 +1,15 @@
 """The command line of omping: what it takes, what it refuses and how, and what it makes of addresses."""
 
+import io
 import json
 import math
 import subprocess
 import sys
+import zipfile
 from ipaddress import IPv4Address, IPv6Address, ip_address
-from pathlib import Path
 
 import pytest
 
-import multicast_harness
 from _mcast.cli import execute
 from _mcast.errors import ExitCode
 from _mcast.net.protocols.probes.cast import AnswerCast
@@ -17,6 +17,7 @@ from _mcast.net.protocols.probes.omping_config import OmpingConfig, OmpingRole, 
 from _mcast.net.protocols.probes.program import AnswerReceived, OutputLine, PeerStatistics, RequestSent
 from _mcast.net.sockets.groups import InterfaceSelector
 from _mcast.net.sockets.local_addresses import OwnAddress, own_addresses
+from _mcast_site.collect.tools_file import build_tools_file
 from _mcast_site.probes import __main__ as tools
 from _mcast_site.probes import omping
 from _mcast_site.probes.omping_arguments import UsageError, build_config, parse_arguments
@@ -29,22 +30,6 @@ OWN = (
     ),
     OwnAddress(address=IPv6Address("fd00::2"), index=3, prefix_length=64),
     OwnAddress(address=IPv4Address("192.0.2.9"), index=4, prefix_length=32),
-)
-IN_ZIP_FILES = (
-    "__init__.py",
-    "files.py",
-    "secrets",
-    "streams.py",
-    "terminal.py",
-    "text.py",
-    "assumptions.py",
-    "errors.py",
-    "collect",
-    "diagnosis",
-    "facts",
-    "probes",
-    "net",
-    "site",
 )
 ALL = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
 
@@ -260,12 +245,7 @@ def test_tools_are_dispatched_by_name(capsys):
 
 @pytest.mark.slow
 def test_tools_need_only_standard_library(tmp_path):
-    source = Path(multicast_harness.__file__).parent
-    package = tmp_path / "multicast_harness"
-    (package / "_internal").mkdir(parents=True)
-    (package / "__init__.py").symlink_to(source / "__init__.py")
-    for name in IN_ZIP_FILES:
-        (package / "_internal" / name).symlink_to(source / "_internal" / name)
+    zipfile.ZipFile(io.BytesIO(build_tools_file())).extractall(tmp_path)
     code = (
         "import sys; sys.path.insert(0, sys.argv.pop(1)); "
         "from _mcast_site.probes.__main__ import main; sys.exit(main())"

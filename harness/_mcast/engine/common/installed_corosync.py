@@ -55,7 +55,7 @@ _SCRIPT = (
     "sys.exit(main(sys.argv[2:]))"
 )
 """The script that runs the daemons and a test application. Its first argument is the source root."""
-_SOURCE_ROOT = Path(__file__).parents[4]
+_SOURCE_ROOT = Path(__file__).parents[3]
 _RING_NUMBERS_PER_S = 100
 """An upper bound on the increase of a cluster's ring sequence number per second.
 

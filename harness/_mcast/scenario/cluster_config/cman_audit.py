@@ -1,6 +1,6 @@
 """Find the settings in a cluster.conf that the plan does not model.
 
-Every element and attribute is reported, unless its row in ``site.corosync_keys`` shows that it is modelled or
+Every element and attribute is reported, unless its row in ``corosync_keys`` shows that it is modelled or
 has no effect.
 """
 

@@ -1,6 +1,6 @@
 """Find the settings in a corosync.conf that the plan does not model.
 
-Every key is reported, unless its row in ``site.corosync_keys`` shows that it is modelled or has no effect.
+Every key is reported, unless its row in ``corosync_keys`` shows that it is modelled or has no effect.
 """
 
 from __future__ import annotations

@@ -26,11 +26,13 @@ from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import Environment
 from _mcast.scenario.source.decoding import decode
 from _mcast.testing.fixture import Lab, LabFailure, Node, Program, open_lab
+from multicast_harness import shipped
 from .baseline import run_baseline
 from .schedule import Fault, Schedule, Trial, save_schedule
 from .space import Faults, FaultSpace
 
-_HARNESS = Path(__file__).parents[2]
+_OWN_FOLDERS = shipped.source_folders(shipped.PRIVATE_PACKAGES)
+"""The folders whose frames are not the user's. The public package is omitted, because it has the examples."""
 _WINDOW = (0.0, 60.0)
 _STOPPING_KINDS = frozenset({"crash", "pause"})
 
@@ -334,7 +336,8 @@ class FunctionSubject:
 
 
 def _is_internal(frame: traceback.FrameSummary) -> bool:
-    return Path(frame.filename).is_relative_to(_HARNESS) or frame.filename == contextlib.__file__
+    is_own = any(map(Path(frame.filename).is_relative_to, _OWN_FOLDERS))
+    return is_own or frame.filename == contextlib.__file__
 
 
 def _failed_trial(

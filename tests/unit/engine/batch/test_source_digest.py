@@ -1,24 +1,39 @@
 """The digest that invalidates cached predictions when the harness changes."""
 
+from pathlib import Path
+
 import pytest
 
-from _mcast.engine.batch.identity import source_digest
+import multicast_harness
+from _mcast import errors
+from _mcast.engine.batch import identity
+from _mcast_site import site_options
+from multicast_harness import shipped
 
 
 @pytest.mark.parametrize(
     ("name", "matters"),
     [
-        ("_internal/plan/build.py", True),
-        ("_internal/scenario/profiles/class-a.yaml", True),
-        ("_internal/plan/__pycache__/build.pyc", False),
-        ("shipped/scenarios/small.scenario.yaml", False),
+        ("_mcast/plan/build.py", True),
+        ("_mcast/scenario/profiles/class-a.yaml", True),
+        ("_mcast_site/changes/needs/delivery_check.py", True),
+        ("multicast_harness/extend.py", True),
+        ("_mcast/plan/__pycache__/build.pyc", False),
+        ("multicast_harness/shipped/scenarios/small.scenario.yaml", False),
     ],
 )
-def test_digest_covers_only_modules_and_their_data(tmp_path, name, matters):
+def test_identity_covers_only_modules_and_their_data(tmp_path, monkeypatch, name, matters):
+    monkeypatch.setattr(shipped, "source_folders", lambda: [tmp_path / each for each in shipped.PACKAGES])
+    uncached_identity = identity.identity.__wrapped__
     file = tmp_path / name
     file.parent.mkdir(parents=True)
     file.write_text("old")
-    before = source_digest(tmp_path)
+    before = uncached_identity()
     file.write_text("new")
 
-    assert (source_digest(tmp_path) != before) is matters
+    assert (uncached_identity() != before) is matters
+
+
+def test_source_folders_are_those_of_the_imported_modules():
+    folders = {Path(module.__file__).parent for module in (multicast_harness, errors, site_options)}
+    assert folders <= set(shipped.source_folders())

@@ -1,13 +1,16 @@
 """``Nemesis.run`` applies every step of a schedule, on a lab that has only a clock."""
 
 from contextlib import suppress
+from traceback import FrameSummary
 from types import SimpleNamespace
 
 import pytest
 
-from _mcast.search.faults.nemesis import Nemesis
+from _mcast.search.faults.nemesis import Nemesis, _is_internal
 from _mcast.search.faults.schedule import Fault
-from multicast_harness import LabError
+from _mcast.testing import fixture
+from _mcast_site import site_options
+from multicast_harness import LabError, shipped
 
 CRASH = Fault(start_s=1, end_s=6.667, kind="crash", nodes=("n1",), inject=("crash",), repair=("boot",))
 
@@ -53,3 +56,17 @@ def test_workload_cannot_hide_that_a_fault_was_not_applied():
 
     with pytest.raises(LabError, match="crash"):
         Nemesis(lab, (CRASH,), 10).run(tolerant_client)
+
+
+@pytest.mark.parametrize(
+    ("file", "is_internal"),
+    [
+        (fixture.__file__, True),
+        (site_options.__file__, True),
+        (__file__, False),
+        (shipped.__file__.replace("__init__.py", "examples/test_cluster.py"), False),
+    ],
+    ids=["harness", "site tools", "test", "installed example"],
+)
+def test_only_frames_of_the_private_packages_are_internal(file, is_internal):
+    assert _is_internal(FrameSummary(file, 1, "function")) is is_internal
