@@ -1,8 +1,9 @@
-"""Handle user commands in a persistent lab, using the same mechanisms as a normal run.
+"""Handle user commands in a persistent lab.
 
 Each change that the user requests is added to the scenario's timeline as a step. The plan is then rebuilt
 from the scenario, and the resulting actions are executed immediately or when they are due. The network itself
-is never rebuilt.
+is never rebuilt. The daemon executes the actions itself, and not through ``Lab``, which executes those of a
+normal run.
 """
 
 from __future__ import annotations
