@@ -117,7 +117,6 @@ KINDS: dict[str, type[Record]] = {
     "ended": Ended,
 }
 """The record classes, keyed by the short name that identifies each class in ``run.jsonl``."""
-_KIND_NAMES = {record_type: kind for kind, record_type in KINDS.items()}
 FILE_NAME = "run.jsonl"
 FLUSH_EVERY_S = 0.1
 """The interval, in seconds, between flushes of the record buffer.
@@ -154,8 +153,10 @@ _DECODE = json.JSONDecoder().decode
 
 
 @cache
-def _field_names(kind: str) -> tuple[str, ...]:
-    return tuple(field.name for field in fields(KINDS[kind]))
+def _stored_names(record_type: type[Record]) -> tuple[str, tuple[str, ...]]:
+    """Return the name of a record type in ``run.jsonl``, and the names of its fields."""
+    kind = next(kind for kind, known in KINDS.items() if known is record_type)
+    return kind, tuple(field.name for field in fields(record_type))
 
 
 class Recorder:
@@ -177,9 +178,9 @@ class Recorder:
 
     def write(self, record: Record) -> None:
         """Append one record."""
-        kind = _KIND_NAMES[type(record)]
+        kind, field_names = _stored_names(type(record))
         line = {"t": kind}
-        for name in _field_names(kind):
+        for name in field_names:
             line[name] = getattr(record, name)
         self._lines.append(_ENCODE(line))
         if (
