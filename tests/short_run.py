@@ -3,7 +3,7 @@
 ``--short`` keeps three kinds of modules, and defers all others to the run for the next release:
 
 - the guards against false passes, which ``guards.txt`` lists;
-- the modules that have changed since the last release;
+- the modules that have changed since the last release, except by a mechanical commit;
 - a fixed pseudo-random sample.
 
 The selection takes whole modules, because the tests of a module share expensive fixtures. A test with the
@@ -35,8 +35,9 @@ def read_guards() -> list[str]:
 
 
 def find_changed_files(repository: Path) -> set[str] | None:
-    """Return the files that differ from the commit that added the newest version to the changelog.
+    """Return the files that have changed since the commit that added the newest version to the changelog.
 
+    The mechanical commits in ``.git-blame-ignore-revs`` do not count, because they touch most modules.
     Return None if the history is not available, as in a shallow clone.
     """
 
@@ -50,7 +51,12 @@ def find_changed_files(repository: Path) -> set[str] | None:
         release = git("log", "-1", "--format=%H", "-G^## [0-9]", "--", "CHANGELOG.md")
         if not release:
             return None
-        return {*git("diff", "--name-only", *release), *git("ls-files", "--others", "--exclude-standard")}
+        changed = {*git("diff", "--name-only", "HEAD"), *git("ls-files", "--others", "--exclude-standard")}
+        mechanical = (repository / ".git-blame-ignore-revs").read_text(encoding="utf-8").splitlines()
+        commits = set(git("rev-list", f"{release[0]}..HEAD")).difference(mechanical)
+        if commits:
+            changed.update(git("show", "--format=", "--name-only", "--no-renames", *commits))
+        return changed
     except (OSError, subprocess.CalledProcessError):
         return None
 

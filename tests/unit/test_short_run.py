@@ -33,7 +33,7 @@ def test_changed_files_are_those_since_the_last_release(tmp_path):
 
     def git(*arguments):
         identity = ("-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false")
-        subprocess.run(("git", *identity, *arguments), cwd=repository, check=True, capture_output=True)
+        return subprocess.check_output(("git", *identity, *arguments), cwd=repository, text=True)
 
     def commit(name, changelog):
         (repository / name).touch()
@@ -47,10 +47,13 @@ def test_changed_files_are_those_since_the_last_release(tmp_path):
     commit("release", RELEASE)
     commit("after", RELEASE)
     commit("next", f"## Unreleased\n{RELEASE}")
-    (repository / "untracked").touch()
+    commit("mechanical", f"## Unreleased\n{RELEASE}")
+    (repository / ".git-blame-ignore-revs").write_text(git("rev-parse", "HEAD"), encoding="utf-8")
+    (repository / "before").write_text("an uncommitted edit", encoding="utf-8")
     git("clone", "--depth=1", repository.as_uri(), tmp_path / "shallow")
 
-    assert find_changed_files(repository) == {"after", "next", "untracked", "CHANGELOG.md"}
+    untracked = ".git-blame-ignore-revs"
+    assert find_changed_files(repository) == {"before", "after", "next", untracked, "CHANGELOG.md"}
     assert find_changed_files(tmp_path / "shallow") is None
 
 
