@@ -13,11 +13,14 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Collection
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
-from xdist.workermanage import WorkerController
 
 from tests.durations import IS_MARKED, function_of, module_of
+
+if TYPE_CHECKING:
+    from xdist.workermanage import WorkerController
 
 QUICK, SLOW, LAB, EXHAUSTIVE = "quick", "slow", "lab", "exhaustive"
 PARTS = {

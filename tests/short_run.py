@@ -18,11 +18,14 @@ from collections import Counter
 from collections.abc import Collection
 from fnmatch import fnmatch
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
-from xdist.workermanage import WorkerController
 
 from tests.durations import module_of
+
+if TYPE_CHECKING:
+    from xdist.workermanage import WorkerController
 
 SAMPLE_STEP = 10
 """The sample has one in this many modules."""

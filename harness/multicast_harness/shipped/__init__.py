@@ -18,11 +18,12 @@ _CHECKOUT = _HERE.parents[2]
 
 def source_folders(packages: tuple[str, ...] = PACKAGES) -> list[Path]:
     """Return the folders of the installed packages, without importing them."""
-    folders: list[Path] = []
-    for package in packages:
-        if spec := find_spec(package):
-            folders += map(Path, spec.submodule_search_locations or ())
-    return folders
+    folders: dict[Path, Path] = {}
+    for spec in filter(None, map(find_spec, packages)):
+        # A namespace package has one location for each entry of sys.path, even if the entries are repeated.
+        for location in map(Path, spec.submodule_search_locations or ()):
+            folders.setdefault(location.resolve(), location)
+    return list(folders.values())
 
 
 def folder(name: str) -> Path:

@@ -46,6 +46,7 @@ COMMAND_PARTS = {
     "audit emit": {"search", "emit", "model"},
     "fix": {"search", "emit", "model", "changes.change_check"},
     "search": {"search", "search.faults"},
+    "check-change rehearse": {"model"},
     "calibrate": {"testing.calibration"},
 }
 """The parts that commands import before they read their input. The other commands import none."""

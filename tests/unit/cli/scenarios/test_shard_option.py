@@ -183,6 +183,6 @@ def test_unrelated_junit_file_is_not_overwritten(shards, mcast):
     shards(1, of=1)
     Path("mine.xml").write_text("<notes/>", encoding="utf-8")
     result = mcast("report", "merge", "runs", "--junit", "mine.xml")
-    assert result.code is ExitCode.HOST_CANNOT
+    assert result.code is ExitCode.BAD_INPUT
     assert "mine.xml already exists and is not a JUnit file" in result.err
     assert not Path("runs/report.html").exists()

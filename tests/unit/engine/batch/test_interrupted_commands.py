@@ -11,7 +11,7 @@ import pytest
 from _mcast.errors import ExitCode
 
 KEEPS_ALL = """\
-from multicast_harness import cli
+from _mcast import cli
 from _mcast.engine.batch import cache, processes
 cache.CACHE_AFTER_S = 0
 processes.PARALLEL_AFTER_S = 0

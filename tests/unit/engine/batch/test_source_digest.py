@@ -37,3 +37,11 @@ def test_identity_covers_only_modules_and_their_data(tmp_path, monkeypatch, name
 def test_source_folders_are_those_of_the_imported_modules():
     folders = {Path(module.__file__).parent for module in (multicast_harness, errors, site_options)}
     assert folders <= set(shipped.source_folders())
+
+
+def test_repeated_entry_in_the_import_path_adds_no_source_folder(tmp_path, monkeypatch):
+    folders = [folder.resolve() for folder in shipped.source_folders()]
+    (tmp_path / "link").symlink_to(folders[0].parent)
+    monkeypatch.syspath_prepend(tmp_path / "link")
+
+    assert [folder.resolve() for folder in shipped.source_folders()] == folders
