@@ -163,7 +163,7 @@ def measure(case: Case) -> None:
     with tempfile.TemporaryDirectory() as folder, CountedLab(plan, Path(folder), watch, from_s) as lab:
         lab.build()
         lab.settle()
-        lab.walk()
+        lab.run_timeline()
     rates = {name: count / case.nodes / case.seconds for name, count in lab.passed.items()}
     program = "corosync" if case.tool == "system" else "harness"
     print(

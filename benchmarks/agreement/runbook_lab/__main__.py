@@ -8,12 +8,13 @@ import argparse
 import tempfile
 from pathlib import Path
 
-from benchmarks.agreement.runbook_lab import machine, site
+from benchmarks.agreement.runbook_lab import machine
 from benchmarks.agreement.runbook_lab.experiment import run_scripts
+from support.sites.stacks import COROSYNC, PACEMAKER, PROXMOX
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("folder", type=Path, help="the folder of the site")
-parser.add_argument("--stack", choices=(site.PROXMOX, site.PACEMAKER, site.COROSYNC), default=site.PROXMOX)
+parser.add_argument("--stack", choices=(PROXMOX, PACEMAKER, COROSYNC), default=PROXMOX)
 parser.add_argument("--on", nargs=2, action="append", default=[], metavar=("DEVICE", "SCRIPT"))
 parser.add_argument("--results", type=Path, help="keep the transcript and the logs in this folder")
 arguments = parser.parse_args()
