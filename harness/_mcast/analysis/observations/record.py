@@ -153,7 +153,7 @@ _DECODE = json.JSONDecoder().decode
 
 
 @cache
-def _stored_names(record_type: type[Record]) -> tuple[str, tuple[str, ...]]:
+def _stored_names(record_type: type) -> tuple[str, tuple[str, ...]]:
     """Return the name of a record type in ``run.jsonl``, and the names of its fields."""
     kind = next(kind for kind, known in KINDS.items() if known is record_type)
     return kind, tuple(field.name for field in fields(record_type))
@@ -178,7 +178,8 @@ class Recorder:
 
     def write(self, record: Record) -> None:
         """Append one record."""
-        kind, field_names = _stored_names(type(record))
+        record_type: type = type(record)
+        kind, field_names = _stored_names(record_type)
         line = {"t": kind}
         for name in field_names:
             line[name] = getattr(record, name)
