@@ -32,7 +32,7 @@ from ..model.changes import (
 from ..model.openings import FRONT_END_PROGRAMS
 from ..search.fix.model import CandidateChange
 from .filtered_network import FILTERED_KEY
-from .presentation.content import CaseFix, FixStep, ReproductionStatus
+from .presentation.content import CaseFix, FixStep
 from .proposals import Proposal, group_by_nodes
 from .reading import Reading
 from .repair import Repair
@@ -111,7 +111,7 @@ def _modelled_fix(repair: Repair, repaired: Sequence[Cause], simulation: Simulat
     """Return the model's fix, with a note for each doubt that prevents its verification."""
     fix = repair.fix
     doubts: list[Assumption | str] = []
-    if simulation.reproduction.status is not ReproductionStatus.REPRODUCED:
+    if not simulation.reproduction.is_reproduced:
         doubts.append(_NOT_REPRODUCED)
     doubts += simulation.assumptions
     decision = decide((), doubts, Context(Claim.DIAGNOSIS))

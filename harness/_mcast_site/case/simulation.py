@@ -97,11 +97,7 @@ class Simulation:
     @property
     def shows_symptom(self) -> bool:
         """Whether the configuration causes the observed symptom in the model, possibly with other details."""
-        return (
-            self.reproduction.status is ReproductionStatus.REPRODUCED
-            or self.is_only_late
-            or self.is_only_symmetric
-        )
+        return self.reproduction.is_reproduced or self.is_only_late or self.is_only_symmetric
 
     def explains(self, reading: Reading) -> bool:
         """Return whether the model reproduces the symptom, and its fix removes every probable cause.
@@ -109,11 +105,7 @@ class Simulation:
         A daemon that has exited is no further cause, because corosync can abort on a faulty network.
         """
         repair = self.repair
-        if (
-            self.reproduction.status is not ReproductionStatus.REPRODUCED
-            or repair is None
-            or not repair.fix.is_verified
-        ):
+        if not self.reproduction.is_reproduced or repair is None or not repair.fix.is_verified:
             return False
         causes = [*reading.faults[:1], *reading.assessment.faults]
         return all(repair.removes(cause.key) or cause.key in DAEMON_EXITS for cause in causes)
@@ -143,7 +135,7 @@ def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Time
         result = _with_host_interfaces(result, {n.name: n.renamed_interfaces for n in valid.draft.nodes})
     has_own_config = is_present and bool(valid.own_configs)
     is_modelled = all(cause.key in MODELLED_CAUSES for cause in _probable_causes(reading, observed))
-    is_complete = is_modelled and result.reproduction.status is ReproductionStatus.REPRODUCED
+    is_complete = is_modelled and result.reproduction.is_reproduced
     if (has_down_interface or has_own_config) and not is_complete:
         with suppress(TimeLimitError, ScenarioError):  # A scenario cannot express every differing setting.
             return _with_recorded_faults(valid, result, reading, observed, batch)
@@ -170,7 +162,7 @@ def _with_recorded_faults(
     trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
     predicted = _predict(variant, plan, trace, reading, observed, batch)
     differences = _describe_differences(predicted, observed)
-    if configured.reproduction.status is ReproductionStatus.REPRODUCED:
+    if configured.reproduction.is_reproduced:
         return replace(configured, replayed=None if differences else predicted)
     outcome = (
         f"differs in {differences}, so there may be a further fault"
@@ -347,10 +339,7 @@ def _explain(
     result: Simulation, predicted: Forecast, reading: Reading, observed: Symptom, batch: TimedBatch
 ) -> Simulation:
     """Search for the fix of a predicted failure, and add the findings or the doubts that follow from it."""
-    is_explained = (
-        _unmodelled_cause(reading, observed) is not None
-        and result.reproduction.status is not ReproductionStatus.REPRODUCED
-    )
+    is_explained = _unmodelled_cause(reading, observed) is not None and not result.reproduction.is_reproduced
     if predicted.failure is None or is_explained:
         return result
     is_contradicted = _is_contradicted(reading, observed)
@@ -598,7 +587,7 @@ def _findings(
         yield ModelFinding(
             cause=key,
             text=text if repair else text + describe_uncited(sites, predicted.plan, explanation),
-            is_confirmed=result.reproduction.status is ReproductionStatus.REPRODUCED and is_reliable,
+            is_confirmed=result.reproduction.is_reproduced and is_reliable,
             sites=sites,
             title=node_port_title(key, sites, predicted.plan),
             remedy=repair.fix.text if repair and is_new else "",

@@ -142,6 +142,11 @@ class Reproduction:
     explanation: tuple[str, ...] = ()
     replayed: tuple[str, ...] = ()
 
+    @property
+    def is_reproduced(self) -> bool:
+        """Whether the model shows the observed symptom in full."""
+        return self.status is ReproductionStatus.REPRODUCED
+
 
 class ReplicaStatus(StrEnum):
     """The result of comparing a replica of the hosts with the observed symptom."""
