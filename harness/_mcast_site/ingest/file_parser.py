@@ -304,7 +304,7 @@ def _read_text(member: Member, limit: int) -> str:
         raise InputFileError(f"{member.name} is nested more than {MAX_DEPTH} levels deep in line {line}")
     if not _is_host_file(member):
         return text
-    if is_pasted_copy(member, text):
+    if may_be_pasted_copy(member) and has_pasted_spaces(text):
         text = with_ascii_spaces(text)
     return mark_trailing_blanks(mark_typography(text))
 
@@ -313,12 +313,12 @@ def _is_host_file(member: Member) -> bool:
     return isinstance(member, NetworkFiles) or bool(member.path or _SAVED_FILE.search(member.name))
 
 
-def is_pasted_copy(member: Member, text: str) -> bool:
-    """Return whether the typographic spaces in a host's file are attributed to copying, and are repaired.
+def may_be_pasted_copy(member: Member) -> bool:
+    """Return whether a member is a host's file whose typographic spaces can come from copying it.
 
     The files of a snapshot come directly from the host, whose programs do not repair them.
     """
-    return _is_host_file(member) and member.snapshot is None and has_pasted_spaces(text)
+    return _is_host_file(member) and member.snapshot is None
 
 
 def service_output(member: Member, source: str, service: str) -> ParsedOutput:

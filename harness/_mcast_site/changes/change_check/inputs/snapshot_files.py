@@ -25,9 +25,10 @@ from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, assign_pr
 from _mcast_site.ingest.draft.progress import named_switches
 from _mcast_site.ingest.edited_archives import apply_edits, unchanged_outputs
 from _mcast_site.ingest.file_keys import file_key
-from _mcast_site.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of, is_pasted_copy
+from _mcast_site.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of, may_be_pasted_copy
 from _mcast_site.ingest.host_inputs import is_sysctl, network_files
 from _mcast_site.ingest.load import Site, reject_nested_copy
+from _mcast_site.ingest.outputs.base.terminal_cleanup import has_pasted_spaces
 from _mcast_site.ingest.service_inputs import read_text
 from _mcast_site.ingest.switch_state import with_reported_mtus
 from _mcast_site.site_options import NO_OPTIONS, SiteOptions
@@ -278,7 +279,7 @@ def pasted_copies(new: Site) -> Iterator[Unverified]:
         "but which its program may reject"
     )
     for file in new.files:
-        if is_pasted_copy(file.member, read_text(file.member)):
+        if may_be_pasted_copy(file.member) and has_pasted_spaces(read_text(file.member)):
             remedy = "replace them with ordinary spaces"
             yield Unverified(file=file.member.name, reason=reason, remedy=remedy, needs_input=True)
 
