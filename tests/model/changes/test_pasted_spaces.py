@@ -63,6 +63,20 @@ def test_pasted_file_in_new_is_unverified(name, is_old_pasted):
     assert "U+00A0" in str(report.unverified)
 
 
+@pytest.mark.parametrize("name", HOST_FILES)
+def test_pasted_file_in_new_is_recognised_by_its_content(name):
+    text = Path("site", name).read_text(encoding="utf-8")
+    Path("old.txt").write_text(text, encoding="utf-8")
+    Path("clean.txt").write_text(text, encoding="utf-8")
+    Path("pasted.txt").write_text(PASTES["indentation"](text), encoding="utf-8")
+
+    assert check_change("old.txt", "clean.txt", lab=False).status == "passed"
+    report = check_change("old.txt", "pasted.txt", lab=False)
+
+    assert report.status == "unverified"
+    assert "U+00A0" in str(report.unverified)
+
+
 def test_replacing_pasted_spaces_passes():
     shutil.copytree("site", "clean")
     rewrite("corosync.conf", PASTES["indentation"])

@@ -279,7 +279,10 @@ def pasted_copies(new: Site) -> Iterator[Unverified]:
         "but which its program may reject"
     )
     for file in new.files:
-        if may_be_pasted_copy(file.member) and has_pasted_spaces(read_text(file.member)):
+        # A file under any other name is repaired too, and only its content shows that a host would read it.
+        has_host_content = file.cluster is not None or any(map(is_host, file.configurations))
+        is_for_host = may_be_pasted_copy(file.member) or (has_host_content and file.member.snapshot is None)
+        if is_for_host and has_pasted_spaces(read_text(file.member)):
             remedy = "replace them with ordinary spaces"
             yield Unverified(file=file.member.name, reason=reason, remedy=remedy, needs_input=True)
 
