@@ -226,14 +226,13 @@ def empty_kernel_wheel(tmp_path_factory: pytest.TempPathFactory, monkeypatch: py
 
 @pytest.fixture(autouse=True)
 def _prediction_defaults(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Disable the user's prediction cache, and the search for alternatives of vendor defaults.
+    """Disable the user's prediction cache, and strict mode's search for alternatives of vendor defaults.
 
     Each search costs up to several seconds, so only the tests that use ``default_alternatives`` perform it.
     """
     folder = caches.folder
     monkeypatch.setattr(caches, "folder", lambda name: _NO_FOLDER if name == "predictions" else folder(name))
     if "default_alternatives" not in request.fixturenames:
-        monkeypatch.setattr(sensitivity, "DEFAULT_ALTERNATIVES", 0)
         monkeypatch.setattr(sensitivity, "STRICT_ALTERNATIVES", 0)
 
 

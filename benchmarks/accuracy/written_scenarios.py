@@ -38,7 +38,7 @@ import yaml
 import multicast_harness as mcast
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.batch.coordinator import Batch
-from _mcast.engine.runner.review.model import ControlState
+from _mcast.engine.runner.findings import ControlState
 from _mcast.errors import HarnessError
 from _mcast.scenario.loader import files, load
 from _mcast.scenario.model import VariantRole

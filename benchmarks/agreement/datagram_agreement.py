@@ -24,7 +24,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from _mcast.engine.runner.dispatch import Runs
+from _mcast.review.runs import Runs
 from benchmarks.agreement.datagram_agreement_cases.comparison import (
     DELIVERIES_FILE,
     Compared,

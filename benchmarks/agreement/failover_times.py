@@ -30,7 +30,7 @@ from typing import Any
 import yaml
 
 from _mcast.analysis.observations.history import History
-from _mcast.engine.runner.stored_runs import load
+from _mcast.review.stored_runs import load
 from multicast_harness import Outcome, run_scenario
 from support.seeds import parse_seeds
 

@@ -22,7 +22,7 @@ from collections import Counter
 from pathlib import Path
 
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.runner.dispatch import Runs
+from _mcast.review.runs import Runs
 from benchmarks.agreement.format_agreement_cases.comparison import (
     VERDICTS_FILE,
     Compared,

@@ -22,8 +22,8 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.errors import HarnessError
+from _mcast.review.runs import Runs
 from _mcast.scenario.loader import LoadedVariant, files, load
 from benchmarks.agreement.harmless_edits_cases.comparison import Trial, generated_variant
 from support import REPOSITORY

@@ -29,7 +29,7 @@ from pathlib import Path
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.judge import Status
 from _mcast.assumptions import AssumptionCode
-from _mcast.engine.runner.stored_runs import load
+from _mcast.review.stored_runs import load
 from multicast_harness import Outcome, run_scenario
 from support.scenarios.routed_joins import (
     DROP_QUERIES,

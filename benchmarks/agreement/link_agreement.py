@@ -30,10 +30,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import ExitCode, HarnessError
 from _mcast.plan.build import build_all
+from _mcast.review.runs import Runs
 from benchmarks.agreement.link_agreement_cases.comparison import (
     Difference,
     Ending,

@@ -23,11 +23,11 @@ from _mcast.analysis.observations.model import Phase
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.backends import DEFAULT, MODEL, create, names
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import HostError
 from _mcast.plan.build import build_all
+from _mcast.review.runs import Runs
 from _mcast.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"

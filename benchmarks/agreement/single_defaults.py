@@ -25,16 +25,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.batch.alternatives import with_alternatives
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
-from _mcast.engine.runner.review.checks import reviewed_outcome
 from _mcast.engine.runner.sensitivity import STRICT_ALTERNATIVES
 from _mcast.errors import ScenarioError
 from _mcast.plan.build import build
 from _mcast.plan.controls import plan_control
 from _mcast.plan.types.model import Plan
+from _mcast.review.alternatives import with_alternatives
+from _mcast.review.assess import assess
 from _mcast.scenario import profiles
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.profiles import Profile
@@ -57,7 +57,8 @@ class Comparison:
 
 def compare(variant: LoadedVariant) -> Comparison | None:
     """Change each default that strict mode does not list. Return None unless the model predicts a pass."""
-    outcome = reviewed_outcome(predict(build(variant)), variant)
+    prediction = predict(build(variant))
+    outcome = assess(prediction.outcome, prediction.records, variant)
     if outcome.status is not Status.PASSED:
         return None
     began_s = time.process_time()

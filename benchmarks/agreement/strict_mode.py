@@ -30,9 +30,7 @@ from unittest.mock import patch
 
 from _mcast.analysis.verdicts import assumptions as selection
 from _mcast.engine.batch import cache
-from _mcast.engine.batch.alternatives import Evaluation, plan_sensitivity
 from _mcast.engine.batch.coordinator import Batch
-from _mcast.engine.batch.repetitions import with_repetitions
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.sensitivity import (
@@ -44,6 +42,8 @@ from _mcast.engine.runner.sensitivity import (
 )
 from _mcast.errors import ScenarioError
 from _mcast.plan.build import build
+from _mcast.review.alternatives import Evaluation, plan_sensitivity
+from _mcast.review.repetitions import with_repetitions
 from _mcast.scenario import loader
 from _mcast.scenario.loader import LoadedVariant
 from support.scenarios import vendor_networks

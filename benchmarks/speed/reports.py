@@ -31,11 +31,11 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
 from _mcast.engine.runner.predict import predict
-from _mcast.engine.runner.stored_runs import load
 from _mcast.plan.build import build_all
 from _mcast.plan.types.model import Plan
 from _mcast.reporting.html.grid import Result, render_grid, result_of
 from _mcast.reporting.html.report import Run, report
+from _mcast.review.stored_runs import load
 
 ROOT = Path(__file__).resolve().parents[2]
 LONG = ROOT / "scenarios" / "probe-tools" / "proxmox-ten-minutes.scenario.yaml"

@@ -30,6 +30,10 @@ variants:
     network: {switches: {vmbr0: {querier: on}}}
     expect:
       - {deliver: totem, result: all}
+    accept:
+      - code: profile-value
+        subject: linux-3.9/querier_needs_address
+        why: A Linux bridge without an address sends its queries from 0.0.0.0.
   multicast-snooping-off:
     fixes: after-the-upgrade
     about: "`echo 0 > /sys/class/net/vmbr0/bridge/multicast_snooping` disables snooping, so multicast is flooded."

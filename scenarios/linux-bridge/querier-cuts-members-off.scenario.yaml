@@ -31,21 +31,18 @@ variants:
       multicast for about 20 s.
     timeline:
       - {at: 300s, name: cure, start_querier: vmbr1}
-      - {at: cure + 2s, forge: {node: n4, report: {group: 239.192.3.20, version: 2}}}
+      - {at: cure + 2s, name: answer, forge: {node: n4, report: {group: 239.192.3.20, version: 2}}}
     expect:
       - {deliver: totem, to: [n2, n3], from: cure + 14s, until: cure + 30s, result: none}
       - {deliver: totem, to: n4, result: all}
   igmp-version-3:
-    role: fix
+    fixes: igmp-version-2
     about: IGMPv3 is selected first (`echo 3 > multicast_igmp_version`), so every host reports and none is cut off.
     timeline:
-      - {at: 300s, set: {switch: vmbr1, querier: {version: 3}}}
+      - {replace: cure, with: {at: 300s, set: {switch: vmbr1, querier: {version: 3}}}}
+      - {remove: answer}   # n4 sends this report only in answer to an IGMPv2 query
     expect:
       - {deliver: totem, result: {loss: {at_most: 1%}}, why: "A report may arrive just as flooding ends."}
-    accept:
-      - code: unproved-fix
-        parameters: {fix: igmp-version-3}
-        why: The fault's forged report is the answer of n4 to an IGMPv2 query, and this querier sends no such query.
   snooping-off-first:
     fixes: igmp-version-2
     about: >-

@@ -37,5 +37,5 @@ variants:
       - {deliver: totem, result: all}
     accept:
       - code: unproved-fix
-        parameters: {fix: router-has-the-lowest-address}
+        subject: router-has-the-lowest-address
         why: The step is that of the fault, except that the forged query follows the router to its new address.

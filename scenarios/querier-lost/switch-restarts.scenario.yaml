@@ -37,3 +37,7 @@ variants:
     network: {switches: {sw1: {querier: on}}}
     expect:
       - {heals: totem, after: restart, within: 15s}
+    accept:
+      - code: profile-value
+        subject: juniper-ex/querier_defaults.start_delay
+        why: The variant shows a querier that starts at once. A start-up delay adds to the outage.

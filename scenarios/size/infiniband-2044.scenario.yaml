@@ -37,7 +37,7 @@ variants:
     about: A payload of 2016 bytes makes a 2044-byte packet, which fits exactly and is delivered.
     traffic: {full: {size: 2016}}
     accept:
-      - {code: reduced-traffic, parameters: {traffic: full}, why: The lower netmtu makes corosync's packets smaller.}
+      - {code: reduced-traffic, subject: full, why: The lower netmtu makes corosync's packets smaller.}
     expect:
       - {deliver: full, from: 15s, result: all}
   netmtu-1500:
@@ -45,6 +45,6 @@ variants:
     about: The nodes send 1500-byte packets, as corosync does by default, and all of them are delivered.
     traffic: {full: {size: 1472}}
     accept:
-      - {code: reduced-traffic, parameters: {traffic: full}, why: The lower netmtu makes corosync's packets smaller.}
+      - {code: reduced-traffic, subject: full, why: The lower netmtu makes corosync's packets smaller.}
     expect:
       - {deliver: full, from: 15s, result: all}

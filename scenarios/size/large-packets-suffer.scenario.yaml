@@ -34,6 +34,6 @@ variants:
     about: The nodes send 1000-byte packets (972 bytes of payload and 28 of headers), and none are lost.
     traffic: {full: {size: 972}}
     accept:
-      - {code: reduced-traffic, parameters: {traffic: full}, why: The lower netmtu makes corosync's packets smaller.}
+      - {code: reduced-traffic, subject: full, why: The lower netmtu makes corosync's packets smaller.}
     expect:
       - {deliver: full, senders: n1, to: [n2, n4], after: overlay + 1s, result: all}

@@ -46,6 +46,10 @@ variants:
     expect:
       - {deliver: totem, from: 15s, until: 240s, result: all}
       - {deliver: totem, from: 280s, result: none}
+    accept:
+      - code: profile-value
+        subject: cisco-catalyst/membership_interval
+        why: The variant shows that delivery ends when the memberships expire, whatever their lifetime is.
   no-ip-igmp-snooping:
     role: fix
     about: "`no ip igmp snooping` on both switches restores delivery, but floods multicast to every port."

@@ -13,7 +13,6 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from _mcast.engine.runner import sensitivity
 from _mcast_site.cli.configs.fix import command as fix
 from _mcast_site.cli.configs.importing import command as take
 from _mcast_site.cli.live.read import command as diagnose
@@ -71,7 +70,6 @@ def test_customer_output_matches_golden_file(case: str) -> None:
 
 
 if __name__ == "__main__":
-    sensitivity.DEFAULT_ALTERNATIVES = 0  # as in the tests, for which conftest.py sets this limit
     TOLD.mkdir(exist_ok=True)
     for name in CASES:
         (TOLD / f"{name}.txt").write_text(told(name), encoding="utf-8")

@@ -1,91 +1,105 @@
-"""A printed ``accept`` entry covers its own assumption and no other."""
+"""An ``accept`` entry covers the assumptions with its code and subject, and stored entries keep applying."""
 
-from __future__ import annotations
-
-import ast
-from collections import defaultdict
 from dataclasses import replace
 from itertools import permutations
-from pathlib import Path
 
 import pytest
 
-from _mcast import assumptions
-from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.verdict.acceptance import Acceptance
-
-SINGLE = {AssumptionCode.HOST_LOAD, AssumptionCode.INSTANT_COMPUTING, AssumptionCode.LOSS_DETECTION}
-RUN_PACKAGES = ("plan", "analysis/verdicts", "engine/runner", "engine/batch")
+from _mcast.assumptions import AssumptionCode as Code
+from _mcast.verdict.acceptance import PLACEHOLDER, Acceptance, narrowest_entries, subjects_of, unaccepted
+from _mcast.verdict.counterexamples import as_counterexample
 
 
-def _covers(reviewed: Assumption, other: Assumption) -> bool:
-    return Acceptance.narrowest(reviewed, "reviewed").accepts(other)
+def assumed(code, **parameters):
+    return code.assumption(file="a", reason="one", **parameters)
 
 
-def _ignores_wording(code: AssumptionCode) -> bool:
-    first = code.assumption(file="a", reason="one wording", subject="a")
-    return _covers(first, replace(first, reason="another wording"))
+def is_accepted(assumption, *entries):
+    return not unaccepted(
+        [assumption], [Acceptance(code=assumption.code, why="ok", **keys) for keys in entries]
+    )
 
 
-def _is_constant(node: ast.expr | None) -> bool:
-    return isinstance(node, ast.Constant) or (isinstance(node, ast.Name) and node.id.isupper())
+FENCED = assumed(Code.UNEXPECTED_FENCING, traffic="pve", nodes="n1 n2")
+DEFAULT = assumed(
+    Code.PROFILE_VALUE, profile="juniper-ex", setting="querier_defaults.version", text="version: 2"
+)
 
 
-def test_entry_covers_only_its_own_assumption_for_every_code() -> None:
-    for code in set(AssumptionCode) - SINGLE:
-        bare = code.assumption(file="a", reason="one")
+def test_printed_entry_covers_its_own_subject_in_any_wording_and_no_other_subject():
+    for code in Code:
         different = [
-            bare,
-            replace(bare, reason="two"),
-            replace(bare, text="key: 1"),
-            replace(bare, text="key: 2"),
-            bare.with_parameters(subject="a"),
-            bare.with_parameters(subject="b"),
+            assumed(code, **keys)
+            for keys in ({"text": "a: 1"}, {"text": "a: 2"}, {"node": "n1"}, {"node": "n2"})
         ]
-        for assumption in different:
-            assert _covers(assumption, replace(assumption, file="b", line=9)), code
+        for assumption in (*different, assumed(code)):
+            moved = replace(assumption, file="b", line=9, reason="two")
+            entries = narrowest_entries([assumption], "reviewed")
+            assert not unaccepted([moved, as_counterexample(moved, seed="9")], entries)
+            assert all(not entry.parameters for entry in entries)
         for reviewed, other in permutations(different, 2):
-            assert not _covers(reviewed, other), (reviewed, other)
-
-
-@pytest.mark.slow
-def test_producers_of_a_code_whose_entry_omits_the_reason_pass_the_same_parameters() -> None:
-    """An entry with fewer parameters would cover the assumptions of the other producer."""
-    keywords: dict[AssumptionCode, set[frozenset[str | None]]] = defaultdict(set)
-    root = Path(assumptions.__file__).parent
-    for file in (file for package in RUN_PACKAGES for file in (root / package).rglob("*.py")):
-        text = file.read_text(encoding="utf-8")
-        for node in ast.walk(ast.parse(text)) if ".assumption(" in text else ():
-            match node:
-                case ast.Call(func=ast.Attribute(value=ast.Attribute(attr=name), attr="assumption")):
-                    names = frozenset(item.arg for item in node.keywords) - {"file", "line", "reason"}
-                    values = {item.arg: item.value for item in node.keywords}
-                    has_own_subject = _is_constant(values.get("subject"))
-                    keywords[AssumptionCode[name]].add(frozenset({"subject"}) if has_own_subject else names)
-    checked = {code: found for code, found in keywords.items() if _ignores_wording(code)}
-    assert AssumptionCode.BUILT_IN_PROGRAM in checked
-    assert {code: found for code, found in checked.items() if len(found) > 1} == {}
+            assert unaccepted([other], narrowest_entries([reviewed], "reviewed"))
 
 
 @pytest.mark.parametrize(
-    ("code", "parameters", "is_accepted"),
+    ("assumption", "subjects"),
     [
-        (AssumptionCode.CLUSTER_SETTING, {}, True),
-        (AssumptionCode.CLUSTER_SETTING, {"text": "netmtu: 9000"}, False),
-        (AssumptionCode.BUILT_IN_PROGRAM, {"subject": "knet-pause"}, True),
-        (AssumptionCode.BUILT_IN_PROGRAM, {"subject": "partial-partition"}, False),
-        (AssumptionCode.BUILT_IN_PROGRAM, {"text": "tool: system"}, False),
-        (AssumptionCode.PERMANENT_NEIGHBOURS, {"cause": "path-change"}, True),
+        (FENCED, ("pve/n1", "pve/n2")),
+        (DEFAULT, ("juniper-ex/querier_defaults.version",)),
+        (assumed(Code.LASTING_HARM, traffic="feed", harm="loss", nodes="n1 n2"), ("feed/loss",)),
+        (assumed(Code.BOOT_ERROR, node="n1", subject="a.service"), ("n1/a.service",)),
+        (
+            assumed(Code.BUILT_IN_PROGRAM, traffic="pve", subject="other-address", node="n1"),
+            ("pve/other-address",),
+        ),
+        (assumed(Code.PERMANENT_NEIGHBOURS, cause="path-change"), ("path-change",)),
+        (assumed(Code.HOST_LOAD), ("",)),
     ],
 )
-def test_entry_without_parameters_is_not_broader_than_an_earlier_printed_entry(
-    code: AssumptionCode, parameters: dict[str, str], is_accepted: bool
-) -> None:
-    assumption = code.assumption(file="a", reason="one", **parameters)
-    assert Acceptance(code=code, why="reviewed").accepts(assumption) is is_accepted
+def test_subject_consists_of_names_from_the_scenario(assumption, subjects):
+    assert subjects_of(assumption) == subjects
 
 
-def test_stored_entry_without_a_reason_still_covers_its_assumption() -> None:
-    assumption = AssumptionCode.FENCING_TIMERS.assumption(file="a", reason="one", text="fencing: sbd")
-    entry = Acceptance(code=assumption.code, parameters=(("text", "fencing: sbd"),), why="reviewed")
-    assert entry.accepts(assumption)
+@pytest.mark.parametrize(
+    ("assumption", "subjects", "expected"),
+    [
+        (FENCED, ["pve"], True),
+        (FENCED, ["pve/n1", "pve/n2"], True),
+        (FENCED, ["pve/n1"], False),
+        (FENCED, ["pv"], False),
+        (FENCED, ["pve/n"], False),
+        (FENCED, [""], False),
+        (DEFAULT, ["juniper-ex"], True),
+        (DEFAULT, ["juniper-ex/querier_defaults"], True),
+        (DEFAULT, ["juniper"], False),
+        (DEFAULT, [""], True),
+        (as_counterexample(DEFAULT), [""], False),
+        (assumed(Code.HOST_LOAD), [""], True),
+    ],
+)
+def test_entries_must_cover_every_subject_of_a_counterexample(assumption, subjects, expected):
+    assert is_accepted(assumption, *({"subject": subject} for subject in subjects)) is expected
+
+
+@pytest.mark.parametrize(
+    ("assumption", "parameters", "expected"),
+    [
+        (FENCED, {"traffic": "pve", "nodes": "n1 n2"}, True),
+        (FENCED, {"traffic": "pve", "nodes": "n1"}, False),
+        (as_counterexample(DEFAULT), {"profile": "juniper-ex"}, True),
+        (assumed(Code.FENCING_TIMERS, text="fencing: sbd"), {"text": "fencing: sbd"}, True),
+        (assumed(Code.SUBNET), {"reason": "one"}, True),
+        (assumed(Code.SUBNET), {"reason": "two"}, False),
+        (assumed(Code.CLUSTER_SETTING), {}, True),
+        (assumed(Code.CLUSTER_SETTING, text="netmtu: 9000"), {}, False),
+        (assumed(Code.BUILT_IN_PROGRAM, traffic="pve", subject="knet-pause"), {}, True),
+        (assumed(Code.BUILT_IN_PROGRAM, traffic="pve", subject="partial-partition"), {}, False),
+        (assumed(Code.PERMANENT_NEIGHBOURS, cause="path-change"), {}, True),
+    ],
+)
+def test_stored_entry_with_parameters_covers_the_same_assumptions(assumption, parameters, expected):
+    assert is_accepted(assumption, {"parameters": tuple(parameters.items())}) is expected
+
+
+def test_entry_with_the_placeholder_accepts_nothing():
+    assert unaccepted([FENCED], narrowest_entries([FENCED], PLACEHOLDER)) == (FENCED,)

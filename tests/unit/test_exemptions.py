@@ -4,7 +4,7 @@ import pytest
 
 from _mcast.assumptions import AssumptionCode as Code
 from _mcast.verdict import Claim, Context, decide
-from _mcast.verdict.acceptance import Acceptance, unaccepted, used_entries
+from _mcast.verdict.acceptance import narrowest_entries, unaccepted, used_entries
 
 AUDIT, DIAGNOSIS, CHANGE = Context(Claim.AUDIT), Context(Claim.DIAGNOSIS), Context(Claim.CHANGE)
 UNICAST_AUDIT = Context(Claim.AUDIT, uses_multicast=False)
@@ -65,7 +65,7 @@ def test_exempt_assumption_does_not_hide_a_later_doubt(failures):
 def test_narrowest_acceptance_does_not_accept_a_similar_assumption(code, changes):
     parameters = {"node": "n1", "subject": "eth0", "text": "a"}
     reviewed, similar = assumed(Code.MTU, **parameters), assumed(code, **parameters | changes)
-    entry = Acceptance.narrowest(reviewed, "reviewed")
+    (entry,) = narrowest_entries([reviewed], "reviewed")
     assert unaccepted([reviewed, similar], [entry]) == (similar,)
     assert used_entries([reviewed, similar], [entry]) == (entry,)
     assert used_entries([similar], [entry]) == ()

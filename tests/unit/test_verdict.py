@@ -10,6 +10,7 @@ from _mcast.assumptions import AssumptionCode
 from _mcast.errors import ExitCode
 from _mcast.search.faults.result import SearchResult
 from _mcast.verdict import Claim, Context, can_hide_failure, decide
+from _mcast.verdict.counterexamples import is_counterexample
 from _mcast.verdict.exemptions import EXEMPTIONS
 from _mcast_site.changes.change_check.acceptance import parse_acceptance
 from _mcast_site.search.fix.result import FixResult
@@ -113,7 +114,7 @@ def test_injected_code_withholds_the_pass_of_rehearse_until_it_is_accepted():
         assert replace(result, end_state=end_state).status == "passed"
 
 
-def test_injected_code_withholds_the_pass_of_a_scenario_only_in_strict_mode(tmp_path):
+def test_injected_code_withholds_the_pass_of_a_scenario_only_as_a_counterexample_or_in_strict_mode(tmp_path):
     file = tmp_path / "two.scenario.yaml"
     file.write_text(SCENARIO)
     outcome = predict(file).outcome
@@ -125,8 +126,11 @@ def test_injected_code_withholds_the_pass_of_a_scenario_only_in_strict_mode(tmp_
         search = SearchResult(name="", backend="model", seed=1, space=None, schedules=1, passed=[()])
         search.assumptions = assumptions
         fix = FixResult(plan=outcome.plan, assumptions=assumptions)
-        assert {run.exit_code, search.exit_code} == {ExitCode.PASSED}
-        assert (fix.exit_code(strict=False) is ExitCode.PASSED) is (code.kind != "observed-fault")
+        expected = ExitCode.UNVERIFIED if is_counterexample(assumptions[0]) else ExitCode.PASSED
+        assert {run.exit_code, search.exit_code} == {expected}
+        assert fix.exit_code(strict=False) is (
+            ExitCode.UNVERIFIED if code.kind == "observed-fault" else expected
+        )
         assert replace(search, strict=True).exit_code is ExitCode.UNVERIFIED
         assert fix.exit_code(strict=True) is ExitCode.UNVERIFIED
         assert replace(run, strict=True).exit_code is ExitCode.UNVERIFIED, code

@@ -68,7 +68,7 @@ _VERDICTS = Topic(
 )
 _REVIEW = Topic(
     sources=(
-        "engine/runner/review",
+        "review",
         "plan/controls",
         "plan/control_scope",
         "plan/fix_changes",
@@ -78,7 +78,7 @@ _REVIEW = Topic(
         "plan/traffic_changes",
     ),
     tests=(
-        "tests/unit/engine/runner/review",
+        "tests/unit/review",
         "tests/unit/plan/test_*control*.py",
         "tests/unit/plan/test_*fix*.py",
         "tests/model/review",

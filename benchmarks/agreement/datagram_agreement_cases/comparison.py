@@ -14,13 +14,13 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.engine.batch.repetitions import with_repetitions
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import HostError
 from _mcast.plan.build import build_all
 from _mcast.plan.types.model import ActionKind, Plan
+from _mcast.review.repetitions import with_repetitions
+from _mcast.review.runs import Runs
 from _mcast.scenario.profiles import DataPlane
 from _mcast.verdict import decide
 from benchmarks.agreement.format_agreement_cases.comparison import (

@@ -9,14 +9,14 @@ from pathlib import Path
 
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.assumptions import AssumptionCode
-from _mcast.engine.batch.repetitions import with_repetitions
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import HostError, ScenarioError
 from _mcast.plan.build import build_all
 from _mcast.plan.cluster_assumptions import LOST_INTERFACE
+from _mcast.review.repetitions import with_repetitions
+from _mcast.review.runs import Runs
 from _mcast.verdict import decide
 from .generator import Case
 

@@ -7,14 +7,14 @@ from functools import cached_property
 from pathlib import Path
 
 from _mcast.analysis.verdicts.model import Status, Verdict
-from _mcast.engine.batch.repetitions import with_repetitions
 from _mcast.engine.runner.backends import create
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import ScenarioError
 from _mcast.plan.build import build
 from _mcast.plan.types.model import Audience, Plan
+from _mcast.review.repetitions import with_repetitions
+from _mcast.review.runs import Runs
 from _mcast.scenario.loader import LoadedVariant, load
 from benchmarks.agreement.format_agreement_cases.comparison import assumption_codes
 from benchmarks.agreement.format_agreement_cases.generator import generate

@@ -13,13 +13,13 @@ from ..analysis.observations.multicast import Channel
 from ..analysis.observations.record import read
 from ..engine.lab_choice import resolve_backend
 from ..engine.runner import backends, plan_file
-from ..engine.runner.dispatch import observe
 from ..engine.runner.folder import PLAN, check_folder
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.predict import Prediction
 from ..errors import ArgumentError
 from ..plan.types.model import Cast, Plan, PlanStream
 from ..plan.workloads.probe_replies import all_reply_streams
+from ..review.runs import observe
 from ..scenario.loader import LoadedVariant
 from ..scenario.source import closest
 from ..scenario.source.duration import parse

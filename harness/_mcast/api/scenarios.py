@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness import shipped
-from ..engine.batch.alternatives import with_alternatives
 from ..engine.common.real_switch import RealSwitch
 from ..engine.runner import backends
 from ..engine.runner import predict as prediction
@@ -160,17 +159,21 @@ def check_backend(name: str) -> None:
         raise ArgumentError("backend", str(backends.UnknownBackendError(name)))
 
 
-def predict(scenario: Source, seed: int | None = None, alternatives: int = 0) -> Prediction:
+def predict(
+    scenario: Source, seed: int | None = None, alternatives: int | None = None, *, strict: bool = False
+) -> Prediction:
     """Simulate a scenario in the model and evaluate its expectations.
 
     An invalid file raises ScenarioError. Errors during the simulation are returned in ``outcome.error``.
     ``alternatives`` is the maximum number of combinations of unverified vendor defaults to predict.
+    If ``strict`` is true, every open assumption withholds a pass, and not only a counterexample.
     """
-    from ..engine.runner.review.checks import reviewed_outcome  # noqa: PLC0415  most commands review nothing
+    from ..review.assess import Audit, assess  # noqa: PLC0415  most commands review nothing
 
     plan, variant = _plan_and_variant(scenario, seed)
     found = prediction.predict(plan, explains_fault=True)
-    return replace(found, outcome=with_alternatives(reviewed_outcome(found, variant), alternatives))
+    audit = Audit(strict=strict, alternatives=alternatives, uses_cache=False)
+    return replace(found, outcome=assess(found.outcome, found.records, variant, audit))
 
 
 def run_scenario(  # noqa: PLR0913  one parameter for each option
@@ -186,7 +189,8 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     real_switch: str | None = None,
     allow_other_hosts: bool = False,
     listen_s: float | None = None,
-    alternatives: int = 0,
+    alternatives: int | None = None,
+    strict: bool = False,
 ) -> Outcome:
     """Run a scenario in a lab and evaluate its expectations.
 
@@ -200,11 +204,12 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     ``real_switch`` maps the ports of one switch to interfaces that are cabled to a real switch, as in
     ``sw1:n1=eth1,n2=eth2``. The run first listens for ``listen_s`` seconds, and stops if it finds other hosts
     unless ``allow_other_hosts`` is true.
-    ``alternatives`` has the same meaning as for ``predict``.
+    ``alternatives`` and ``strict`` have the same meaning as for ``predict``.
     """
     from ..engine.lab_choice import with_chosen_lab  # noqa: PLC0415  predictions need no lab code
-    from ..engine.runner.dispatch import Runs  # noqa: PLC0415
     from ..engine.runner.request import RunRequest  # noqa: PLC0415
+    from ..review.assess import Audit  # noqa: PLC0415
+    from ..review.runs import Runs  # noqa: PLC0415
     from .inspecting import inspector_for  # noqa: PLC0415
 
     plan, variant = _plan_and_variant(scenario, seed)
@@ -226,9 +231,10 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
         variant=variant,
         explains_fault=True,
     )
-    with Runs(listen=listen) as runs:
+    audit = Audit(strict=strict, alternatives=alternatives, uses_cache=False)
+    with Runs(listen=listen, audit=audit) as runs:
         runs.submit(plan.name, with_chosen_lab(request))
         outcome = runs.wait(plan.name)
     if outcome.error is not None:
         raise outcome.error
-    return with_alternatives(outcome, alternatives)
+    return outcome

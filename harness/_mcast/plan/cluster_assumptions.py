@@ -295,7 +295,9 @@ def _timeline_faults(plan: Plan, tool: PlanCorosync) -> Iterator[Assumption]:
     for subject, line in lines.items():
         reason = _KNET_PAUSE if subject == KNET_PAUSE else _PARTIAL_PARTITION
         code = AssumptionCode.BUILT_IN_PROGRAM
-        yield code.assumption(file=str(plan.file), line=line, reason=reason, subject=subject)
+        yield code.assumption(
+            file=str(plan.file), line=line, reason=reason, traffic=tool.name, subject=subject
+        )
 
 
 def _interface_faults(plan: Plan, tool: PlanCorosync) -> Iterator[Assumption]:
@@ -318,7 +320,12 @@ def _interface_faults(plan: Plan, tool: PlanCorosync) -> Iterator[Assumption]:
             if has_substitute:
                 reason = _SUBSTITUTE.format(node=node)
                 yield AssumptionCode.BUILT_IN_PROGRAM.assumption(
-                    file=file, line=action.line, reason=reason, subject="other-address", node=node
+                    file=file,
+                    line=action.line,
+                    reason=reason,
+                    traffic=tool.name,
+                    subject="other-address",
+                    node=node,
                 )
 
 

@@ -1,4 +1,4 @@
-"""Add warnings to a plan, and separate those that withhold a strict pass."""
+"""Add warnings to a plan, and separate those that put a pass in doubt."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from dataclasses import replace
 
 from ..assumptions import AssumptionCode
 from ..scenario.loader import LoadedVariant
-from .resolve.names import DoubtfulWarning
+from ..verdict.counterexamples import as_counterexample
+from .resolve.names import DefaultProfileWarning, DoubtfulWarning
 from .settings.firewall import PlanWarning
 from .types.model import Plan
 
@@ -20,11 +21,10 @@ def with_warnings(plan: Plan, variant: LoadedVariant, found: Iterable[PlanWarnin
         where = variant.where(loc)
         warnings.append(where.problem(message))
         if isinstance(warning, DoubtfulWarning):
-            doubtful.append(
-                AssumptionCode.SCENARIO_WARNING.assumption(
-                    file=str(where.file), line=where.line, reason=message, key=".".join(map(str, loc))
-                )
+            doubt = AssumptionCode.SCENARIO_WARNING.assumption(
+                file=str(where.file), line=where.line, reason=message, key=".".join(map(str, loc))
             )
+            doubtful.append(doubt if isinstance(warning, DefaultProfileWarning) else as_counterexample(doubt))
     return replace(
         plan, warnings=tuple(dict.fromkeys(warnings)), doubtful_warnings=tuple(dict.fromkeys(doubtful))
     )

@@ -6,14 +6,14 @@ The comparison uses the YAML trees after merging, so it shows the effect of a va
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from ..scenario.flow_style import flow
 from ..scenario.loader import LoadedVariant
 from ..scenario.node_groups import split_changed_groups
 from ..scenario.source import FilePosition, Mapping, Node, Scalar, Sequence, is_edit, put, to_data
 from .fix_changes import steps_missing_from
-from .replaced_values import KeyPath, find_lost_parts, is_list, split_items
+from .replaced_values import KeyPath, find_lost_parts, is_list, restore_lost_parts, split_items
 
 _SECTIONS = ("images", "network", "traffic", "programs")
 """The sections that are compared key by key. The topology has already been expanded into the network."""
@@ -37,6 +37,8 @@ class Difference:
     """The parts of the fault's value that the fix discards without naming them."""
     where: FilePosition | None = None
     """The position of the value that discards them."""
+    restored: tuple[tuple[KeyPath, Node], ...] = field(default=(), compare=False)
+    """The value that would keep them, for each device that has this difference."""
 
     @property
     def key(self) -> str:
@@ -124,7 +126,8 @@ def _compare(
         return
     difference = Difference(path=path, text=_describe(path, old, new))
     if is_written and (lost := find_lost_parts(path, old, new)):
-        difference = replace(difference, lost=_format(path, lost), where=new.where)
+        restored = ((path, restore_lost_parts(path, old, new, lost)),)
+        difference = replace(difference, lost=_format(path, lost), where=new.where, restored=restored)
     yield difference
 
 
@@ -181,17 +184,19 @@ def _without_secrets(node: Node) -> Node:
 
 def _join_devices(differences: list[Difference]) -> list[Difference]:
     """Join the differences that differ only in the name of their device."""
-    groups: dict[Difference, list[str]] = {}
+    groups: dict[Difference, list[Difference]] = {}
     for difference in differences:
         path = difference.path
         if path[0] == "network" and len(path) >= _DEVICE_DEPTH:
             pattern = replace(difference, path=(*path[:2], "", *path[3:]))
-            groups.setdefault(pattern, []).append(path[2])
+            groups.setdefault(pattern, []).append(difference)
         else:
             groups[difference] = []
     joined = []
-    for pattern, names in groups.items():
+    for pattern, members in groups.items():
+        names = [member.path[2] for member in members]
+        restored = tuple(value for member in members for value in member.restored)
         shown = names if len(names) <= _MAX_DEVICES else [names[0], names[1], "...", names[-1]]
         path = (*pattern.path[:2], ",".join(shown), *pattern.path[3:])
-        joined.append(replace(pattern, path=path) if names else pattern)
+        joined.append(replace(pattern, path=path, restored=restored) if names else pattern)
     return joined

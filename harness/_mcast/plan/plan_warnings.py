@@ -26,7 +26,7 @@ from ..scenario.sections.window import Window
 from ..scenario.source.duration import text as seconds
 from .relevance import depends_on_multicast
 from .resolve.device_names import chassis_of, domain_name
-from .resolve.names import DoubtfulWarning, Loc, Names
+from .resolve.names import DefaultProfileWarning, DoubtfulWarning, Loc, Names
 from .settings.firewall import PlanWarning
 from .settings.mld import shares_settings
 from .topology.vlans import settings_of
@@ -55,7 +55,8 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     """Yield all warnings about a variant, each with its location."""
     scenario = variant.scenario
     if without_profile := list(_without_a_profile(scenario.network)):
-        yield from _doubtful(without_profile) if depends_on_multicast(plan) else without_profile
+        is_doubtful = depends_on_multicast(plan)
+        yield from map(DefaultProfileWarning._make, without_profile) if is_doubtful else without_profile
     yield from _renamed(scenario.network)
     yield from _access_vlans_of_trunks(scenario.network)
     yield from _doubtful(_surplus_switches(scenario.network, names))

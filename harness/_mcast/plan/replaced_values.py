@@ -10,7 +10,7 @@ from dataclasses import replace
 from string import digits
 
 from ..scenario.sections.switch_ports import parse_vlan_ranges
-from ..scenario.source import Data, Mapping, Node, Scalar, Sequence, to_data
+from ..scenario.source import Data, Mapping, Node, Scalar, Sequence, merge, to_data
 
 KeyPath = tuple[str, ...]
 
@@ -58,6 +58,28 @@ def find_lost_parts(path: KeyPath, old: Node, new: Node) -> list[Node]:
     if isinstance(old, Mapping):
         return _lost_items([old], split_items(new), is_editable=False)
     return []
+
+
+def restore_lost_parts(path: KeyPath, old: Node, new: Node, lost: list[Node]) -> Node:
+    """Return the value that a fix would have if ``new`` had been added to the ``lost`` parts of ``old``."""
+    if isinstance(old, Mapping) and not is_editable(path):
+        return old
+    if is_list(path, old):
+        # A repeated link takes the place of the original, with the settings of both.
+        kept = split_items(new)
+        for item in lost:
+            ends = _ends(_comparable(item))
+            same = next((other for other in kept if ends and _ends(_comparable(other)) == ends), None)
+            if same is None:
+                kept.insert(len(kept) - len(split_items(new)), item)
+            else:
+                kept[kept.index(same)] = merge(item, same) if isinstance(same, Mapping) else item
+        if isinstance(new, Scalar):
+            text = "\n".join(item.text for item in kept if isinstance(item, Scalar))
+            return replace(new, value=text, text=text)
+        return Sequence(items=tuple(kept), where=new.where)
+    words = _vlan_ids(new) if path[-1] == "vlans" else _words(new)
+    return Sequence(items=(*lost, *words), where=new.where)
 
 
 def _lost_vlans(old: Node, new: Node) -> list[Node]:

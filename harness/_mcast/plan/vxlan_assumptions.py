@@ -11,9 +11,9 @@ from .firewall_assumptions import command_sequences
 from .types.model import Plan
 from .types.overlays import PORT
 
-_LINUX_PORT = 8472
+LINUX_PORT = 8472
 _REASON = (
-    f"the VXLAN is assumed to use UDP port {PORT}, but a filter matches port {_LINUX_PORT}, which is the "
+    f"the VXLAN is assumed to use UDP port {PORT}, but a filter matches port {LINUX_PORT}, which is the "
     'default of Linux; set "port"'
 )
 
@@ -23,7 +23,9 @@ def default_vxlan_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumpti
     for name, vxlan in variant.scenario.network.vxlans.items():
         if "port" not in vxlan.model_fields_set and _filters_linux_port(plan):
             where = variant.where(("network", "vxlans", name), key=True)
-            yield AssumptionCode.VXLAN_PORT.assumption(file=str(where.file), line=where.line, reason=_REASON)
+            yield AssumptionCode.VXLAN_PORT.assumption(
+                file=str(where.file), line=where.line, reason=_REASON, vxlan=name
+            )
 
 
 def _filters_linux_port(plan: Plan) -> bool:
@@ -32,7 +34,7 @@ def _filters_linux_port(plan: Plan) -> bool:
             continue
         # A rule for exactly the standard port also separates the two ports, but it confirms the default.
         names_standard_port = condition.holds(PORT - 1) != condition.holds(PORT) != condition.holds(PORT + 1)
-        if condition.holds(_LINUX_PORT) != condition.holds(PORT) and not names_standard_port:
+        if condition.holds(LINUX_PORT) != condition.holds(PORT) and not names_standard_port:
             return True
     return False
 

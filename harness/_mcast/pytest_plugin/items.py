@@ -18,9 +18,6 @@ import pytest
 from ..analysis.comparison.model import Agreement
 from ..analysis.verdicts.judge import Status
 from ..api.inspecting import inspector_for
-from ..engine.batch.alternatives import with_alternatives
-from ..engine.batch.cache import Cache
-from ..engine.batch.coordinator import Batch
 from ..engine.lab_choice import describe_long_run, with_chosen_lab
 from ..engine.long_lived import long_lived_objects
 from ..engine.runner import backends
@@ -28,13 +25,11 @@ from ..engine.runner.captures import parse_port, resolve_ports
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.paths import relative_path
 from ..engine.runner.request import RunRequest
-from ..engine.runner.sensitivity import alternatives_limit
 from ..engine.runner.session import order_backends
 from ..errors import ArgumentError, ExitCode, HarnessError, LabError, ScenarioError
 from ..plan.build import build_variants
 from ..plan.types.model import Plan
 from ..reporting.text import comparison, outcomes
-from ..reporting.text.assumptions import counted
 from ..reporting.text.terminal import collect_notes
 from ..scenario import source
 from ..scenario.loader import LoadedVariant
@@ -91,7 +86,7 @@ class BackendMismatchError(Exception):
 
 
 class _UnverifiedError(Exception):
-    """Raised in strict mode when a scenario passes but depends on assumptions."""
+    """Raised when a scenario meets its expectations, but the pass is withheld."""
 
 
 class ScenarioFile(pytest.File):
@@ -216,22 +211,13 @@ class ScenarioItem(pytest.Item):
             self._enqueue()
         except ArgumentError as error:
             raise pytest.fail.Exception(f"--harness-pcap: {error}", pytrace=False) from None
-        strict = self.config.getoption("--harness-strict")
         outcome = self._runner.wait(self.nodeid)
         other = outcome.other and replace(outcome.other, error=with_pytest_remedy(outcome.other.error))
         problem = with_pytest_remedy(outcome.error)
-        outcome = self.outcome = replace(outcome, strict=strict, error=problem, other=other)
+        outcome = self.outcome = replace(outcome, error=problem, other=other)
         if not outcome.virtual or outcome.other is not None:
             pcap = (word for port in self.config.getoption("--harness-pcap") for word in ("--pcap", port))
             outcome = self.outcome = replace(outcome, given=(*outcome.given, *pcap))
-        given = self.config.getoption("--harness-alternatives")
-        if given or strict:  # otherwise assumptions are only summarised, which does not justify the CPU time
-            limit = alternatives_limit(given, strict=strict)
-            outcome = self.outcome = with_alternatives(outcome, limit, Batch(cache=Cache()), strict=strict)
-        if strict:
-            from ..engine.batch.repetitions import with_repetitions  # noqa: PLC0415  loads the comparison
-
-            outcome = self.outcome = with_repetitions(outcome, Batch(cache=Cache()))
         self.user_properties[:] = [  # drop the properties of an earlier attempt if the item is rerun
             *(entry for entry in self.user_properties if entry[0] not in _PROPERTIES),
             ("backend", outcome.backend),
@@ -261,7 +247,7 @@ class ScenarioItem(pytest.Item):
             raise DeliveryFailedError(outcome)
         self._raise_if_diverged(outcome)
         if outcome.exit_code is ExitCode.UNVERIFIED:
-            raise _UnverifiedError(f"the scenario passed but depends on {counted(outcome.open_assumptions)}")
+            raise _UnverifiedError(outcomes.describe_doubts(outcome))
 
     def _compared(self, outcome: Outcome) -> Iterator[tuple[str, object]]:
         """Yield the pytest user properties that record a comparison between two backends.

@@ -12,12 +12,13 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from ..engine.runner.dispatch import Runs
 from ..engine.runner.events import Event, PhaseEntered
 from ..engine.runner.folder import DEFAULT_PARENT
 from ..engine.runner.load import slot_count
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.request import RunRequest
+from ..review.assess import Audit
+from ..review.runs import Runs
 from .progress import show_progress
 from .shard_key import PART_KEY
 
@@ -56,7 +57,9 @@ class Runner:
         if worker is not None:
             # The xdist workers share this host, and each has a separate pool.
             self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
-        self._runs = Runs(jobs=self._jobs, listen=self._show_preparation)
+        strict, alternatives = map(config.getoption, ("--harness-strict", "--harness-alternatives"))
+        audit = Audit(strict=strict, alternatives=alternatives)
+        self._runs = Runs(jobs=self._jobs, listen=self._show_preparation, audit=audit)
         self._keys: dict[str, str] = {}
         """Maps each pytest item ID to the key under which its run was submitted."""
         self._count = 0

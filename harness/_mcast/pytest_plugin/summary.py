@@ -20,8 +20,7 @@ def print_summary(
 ) -> None:
     """Print the session's messages, its warnings, the reasons for skips, and the number of retries.
 
-    One line counts the passes that have assumptions. The report of a failed scenario has its own notes and
-    assumptions, so only options add them here.
+    The report of a failed scenario has its own notes and assumptions, so only options add them here.
     """
     config = reporter.config
     reports = [report for reports in reporter.stats.values() for report in reports]
@@ -36,17 +35,12 @@ def print_summary(
 
     width = terminal_width() if passed else None  # the notes of a failed run can contain commands
     sections = {"scenarios": list(wrap_lines(notes, width))}
-    if any(getattr(report, ASSUMPTIONS) for report in scenarios):
-        from ..reporting.text.assumptions import count_line, from_data, overview  # noqa: PLC0415
+    if config.getoption("--harness-assumptions") and scenarios:
+        from ..reporting.text.assumptions import from_data, overview  # noqa: PLC0415
 
-        if config.getoption("--harness-assumptions"):
-            results = {report.nodeid: from_data(getattr(report, ASSUMPTIONS)) for report in scenarios}
-            listed = overview(dict(sorted(results.items())), show_all=True)
-            sections["assumptions"] = list(wrap_lines(listed, width))
-        else:
-            passes = [getattr(report, ASSUMPTIONS) for report in scenarios if not report.failed]
-            if line := count_line(passes, "--harness-assumptions"):
-                reporter.write_line(line)
+        results = {report.nodeid: from_data(getattr(report, ASSUMPTIONS)) for report in scenarios}
+        listed = overview(dict(sorted(results.items())), show_all=True)
+        sections["assumptions"] = list(wrap_lines(listed, width))
     sections["scenario warnings"] = list(wrap_lines([*warnings, *_warning_lines(reports)], terminal_width()))
     sections["not tested"] = _skip_lines(reports)
     for heading, lines in sections.items():

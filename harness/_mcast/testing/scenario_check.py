@@ -11,17 +11,17 @@ from ..analysis.observations.record import read
 from ..analysis.verdicts.judge import judge, overall
 from ..analysis.verdicts.model import Status
 from ..engine.runner.backends import MODEL
-from ..engine.runner.dispatch import Runs
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.predict import Prediction, predict_or_interrupt
 from ..engine.runner.request import RunRequest
-from ..engine.runner.review.checks import with_review
-from ..engine.runner.review.conclusion import apply_review
-from ..engine.runner.review.controls import with_lab_controls
 from ..errors import ExitCode, HarnessError
 from ..files import write_atomically
 from ..plan.build import build
 from ..plan.types.model import Plan
+from ..review.checks import with_review
+from ..review.conclusion import apply_review
+from ..review.controls import with_lab_controls
+from ..review.runs import Runs
 from ..scenario.loader import LoadedVariant, load
 from ..scenario.model import VariantRole
 

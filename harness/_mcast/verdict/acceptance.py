@@ -4,52 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from itertools import product
 from typing import Any
 
 from ..assumptions import Assumption, AssumptionCode
+from .counterexamples import SUBJECT_PARAMETERS, is_counterexample
 
 PLACEHOLDER = "REASON"
 """The ``why`` of a printed entry, which accepts nothing until the author replaces it."""
 KNET_PAUSE = "knet-pause"
 """The subject of a ``built-in-program`` assumption for which earlier releases printed no parameters."""
-_DERIVED_PARAMETERS = frozenset({"behaviour", "reversed_by", "timeout_s", "withholds"})
+_DERIVED_PARAMETERS = frozenset({"behaviour", "reproduce", "reversed_by", "seed", "timeout_s", "withholds"})
 """The parameters that follow from the others, and that change with the wording or the options of a run."""
-_IDENTIFIED_BY_PARAMETERS = frozenset(
-    {
-        AssumptionCode.BOOT_ERROR,
-        AssumptionCode.BUILT_IN_PROGRAM,
-        AssumptionCode.EARLY_CHECK,
-        AssumptionCode.EXPIRY_AFTER_END,
-        AssumptionCode.IDLE_WINDOW,
-        AssumptionCode.LASTING_HARM,
-        AssumptionCode.PERMANENT_NEIGHBOURS,
-        AssumptionCode.PROFILE_VALUE,
-        AssumptionCode.RANDOM_OUTCOME,
-        AssumptionCode.REDUCED_TRAFFIC,
-        AssumptionCode.REMAINING_SYMPTOM,
-        AssumptionCode.SCALED_RATE,
-        AssumptionCode.SHARED_MEMBERSHIP,
-        AssumptionCode.SIGNAL_INCOMPLETE,
-        AssumptionCode.SOURCE_LIMIT,
-        AssumptionCode.SPLIT_BRAIN,
-        AssumptionCode.UNCHECKED_STATE,
-        AssumptionCode.UNCHECKED_STEP,
-        AssumptionCode.UNEXPECTED_FENCING,
-        AssumptionCode.UNEXPECTED_STALL,
-        AssumptionCode.UNNAMED_REMOVAL,
-        AssumptionCode.UNPROVED_FIX,
-        AssumptionCode.UNTESTED_RECOVERY,
-        AssumptionCode.USERSPACE_ROUTER,
-    }
-)
-"""The codes for which equal parameters mean the same assumption, whatever its wording.
-
-The entry for any other code also quotes the reason, so that a new code cannot be accepted too broadly.
-"""
-_SINGLE_ASSUMPTIONS = frozenset(
-    {AssumptionCode.HOST_LOAD, AssumptionCode.INSTANT_COMPUTING, AssumptionCode.LOSS_DETECTION}
-)
-"""The codes that stand for only one assumption, and therefore need no parameters."""
 _SOMETIMES_WITHOUT_PARAMETERS = frozenset(
     {
         AssumptionCode.BUILT_IN_PROGRAM,
@@ -71,55 +37,75 @@ Such an entry is not a review of the assumptions whose printed entry had paramet
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Acceptance:
-    """An entry that accepts the assumptions that have its code and all of its parameters."""
+    """An entry that accepts the assumptions that have its code, its subject and all of its parameters."""
 
     code: AssumptionCode
+    subject: str = ""
     parameters: tuple[tuple[str, str], ...] = ()
     why: str
 
-    @classmethod
-    def narrowest(cls, assumption: Assumption, why: str) -> Acceptance:
-        """Return the entry that accepts an assumption, and no different assumption."""
-        return cls(code=assumption.code, parameters=_identify(assumption), why=why)
-
-    def accepts(self, assumption: Assumption) -> bool:
-        """Return whether this entry applies to an assumption."""
+    def accepts(self, assumption: Assumption, subject: str) -> bool:
+        """Return whether this entry applies to one of the subjects of an assumption."""
         if assumption.code is not self.code or self.why == PLACEHOLDER:
             return False
-        own, actual = set(self.parameters), set(_parameters_of(assumption))
-        if "reason" in dict(own):
-            return own == set(_identify(assumption))
-        if not own and self.code in _SOMETIMES_WITHOUT_PARAMETERS:
-            return actual <= {("subject", KNET_PAUSE)}
-        return own <= actual
+        actual = set(_parameters_of(assumption))
+        if not set(self.parameters) <= {*actual, ("reason", assumption.reason)}:
+            return False
+        if self.subject:
+            return subject == self.subject or subject.startswith((f"{self.subject}/", f"{self.subject}."))
+        if self.parameters or not subject:
+            return True
+        if is_counterexample(assumption):
+            return False
+        return self.code not in _SOMETIMES_WITHOUT_PARAMETERS or ("subject", KNET_PAUSE) in actual
 
     def as_data(self) -> dict[str, Any]:
         """Return the entry as it appears in scenario files and in JSON output."""
+        subject = {"subject": self.subject} if self.subject else {}
         parameters = {"parameters": dict(self.parameters)} if self.parameters else {}
-        return {"code": self.code.value, **parameters, "why": self.why}
+        return {"code": self.code.value, **subject, **parameters, "why": self.why}
 
     def __str__(self) -> str:
         return f"accepted {self.code.value}: {self.why}"
 
 
+def subjects_of(assumption: Assumption) -> tuple[str, ...]:
+    """Return the subjects of an assumption, such as ``pve/n1`` and ``pve/n2`` for two fenced nodes.
+
+    The only subject is empty if the code alone identifies the assumption.
+    """
+    values = {name: value for name, value in _parameters_of(assumption) if name not in _DERIVED_PARAMETERS}
+    names = [name for name in SUBJECT_PARAMETERS.get(assumption.code, ()) if name in values] or list(values)
+    parts = (values[name].split() if name == "nodes" else [values[name]] for name in names)
+    return tuple(map("/".join, product(*parts))) or ("",)
+
+
+def narrowest_entries(assumptions: Iterable[Assumption], why: str) -> tuple[Acceptance, ...]:
+    """Return one entry for each subject of the assumptions."""
+    entries: list[Acceptance] = []
+    for assumption in assumptions:
+        entries += (
+            Acceptance(code=assumption.code, subject=name, why=why) for name in subjects_of(assumption)
+        )
+    return tuple(dict.fromkeys(entries))
+
+
 def unaccepted(assumptions: Iterable[Assumption], entries: Sequence[Acceptance]) -> tuple[Assumption, ...]:
-    """Return the assumptions to which none of the entries applies."""
-    return tuple(item for item in assumptions if not any(entry.accepts(item) for entry in entries))
+    """Return the assumptions that have a subject to which none of the entries applies."""
+    return tuple(item for item in assumptions if not (entries and _is_accepted(item, entries)))
 
 
 def used_entries(assumptions: Sequence[Assumption], entries: Iterable[Acceptance]) -> tuple[Acceptance, ...]:
     """Return the entries that apply to at least one of the assumptions."""
-    return tuple(entry for entry in entries if any(map(entry.accepts, assumptions)))
+    return tuple(
+        entry
+        for entry in entries
+        if any(entry.accepts(item, subject) for item in assumptions for subject in subjects_of(item))
+    )
 
 
-def _identify(assumption: Assumption) -> tuple[tuple[str, str], ...]:
-    """Return the parameters that distinguish an assumption from all others with its code."""
-    parameters = tuple(item for item in _parameters_of(assumption) if item[0] not in _DERIVED_PARAMETERS)
-    # An assumption that was stored or written by hand can lack the parameters of its code.
-    is_identified = assumption.code in _IDENTIFIED_BY_PARAMETERS and parameters
-    if is_identified or assumption.code in _SINGLE_ASSUMPTIONS:
-        return parameters
-    return (*parameters, ("reason", assumption.reason))
+def _is_accepted(assumption: Assumption, entries: Sequence[Acceptance]) -> bool:
+    return all(any(entry.accepts(assumption, name) for entry in entries) for name in subjects_of(assumption))
 
 
 def _parameters_of(assumption: Assumption) -> tuple[tuple[str, str], ...]:

@@ -1,7 +1,8 @@
 """The table that states when an assumption is harmless.
 
-An assumption withholds a pass unless a row exempts it. The rows list codes and never kinds, so a new code
-cannot cause a false pass. ``docs/internals/exemptions.md`` repeats the table.
+For the site tools, an assumption withholds a pass unless a row exempts it, and no row exempts a
+counterexample. The rows list codes and never kinds, so a new code cannot cause a false pass.
+``docs/internals/exemptions.md`` repeats the table.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from enum import StrEnum
 
 from ..assumptions import Assumption
 from ..assumptions import AssumptionCode as Code
+from .counterexamples import is_counterexample
 
 
 class Claim(StrEnum):
@@ -300,6 +302,8 @@ EXEMPTIONS = (
 
 def can_hide_failure(assumption: Assumption, context: Context) -> bool:
     """Return whether an assumption withholds a pass, because no row of the table exempts it."""
+    if is_counterexample(assumption):
+        return True
     for row in EXEMPTIONS:
         if (
             context.claim in row.claims

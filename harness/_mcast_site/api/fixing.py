@@ -8,7 +8,6 @@ from dataclasses import replace
 from _mcast.analysis.verdicts.model import Status
 from _mcast.api.scenarios import Source, check_backend, plan_of, variant_of
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.engine.batch.alternatives import plan_sensitivity
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.lab_choice import resolve_backend
 from _mcast.engine.runner import backends
@@ -16,13 +15,14 @@ from _mcast.engine.runner.cached_assumptions import cacheable_assumptions, resto
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
-from _mcast.engine.runner.review.checks import preview
 from _mcast.engine.runner.sensitivity import Sensitivity, vendor_defaults
 from _mcast.errors import HostError
 from _mcast.plan.build import build
 from _mcast.plan.relevance import relevant_assumptions
 from _mcast.plan.types.model import Plan
 from _mcast.platform_names import resolve_platform
+from _mcast.review.alternatives import plan_sensitivity
+from _mcast.review.checks import preview
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
 from ..changes.fix_commands import FixCommands

@@ -10,8 +10,8 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Record
 from _mcast.engine.netns.hosts.commands import has_corosync
 from _mcast.engine.netns.workloads.paths import Path
-from _mcast.engine.runner.review.clusters import clusters_of
 from _mcast.errors import RuleRejectedError
+from _mcast.review.clusters import clusters_of
 from ..diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
 from ..health.comparison import MULTICAST_ASPECTS, describe_differences
 from ..health.measurement import RunHealth, measure_health

@@ -12,12 +12,12 @@ from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.kernels import cache as kernel_cache
 from _mcast.engine.runner import backends
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.events import Event
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.retry import describe_disturbance
 from _mcast.errors import HostError, LabError
+from _mcast.review.runs import Runs
 from .budget import Budget
 from .plans import plan_of
 from .trial_lab import StalledError

@@ -49,3 +49,7 @@ variants:
     network: {switches: {cellar-icx: {vlans: {1: {querier: on}}}}}
     expect:
       - {deliver: totem, result: all}
+    accept:
+      - code: profile-value
+        subject: brocade-icx/queries_from_zero
+        why: The fix is meant for a switch that sends its queries from its own address.

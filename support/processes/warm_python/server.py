@@ -24,7 +24,7 @@ PACKAGE = "_mcast"
 MODULES = (
     "analysis.verdicts.assumptions",
     "cli.scenarios.run",
-    "engine.batch.repetitions",
+    "review.repetitions",
     "engine.model.simulation",
     "engine.runner.pool",
     "engine.runner.scenario_redaction",

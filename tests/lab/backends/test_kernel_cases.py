@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
+from _mcast.review.runs import Runs
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow]

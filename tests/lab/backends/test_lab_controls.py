@@ -2,12 +2,12 @@
 
 import pytest
 
-from _mcast.engine.runner import stored_runs
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.events import PhaseEntered
 from _mcast.engine.runner.recorder import JUDGE_PHASE
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build
+from _mcast.review import stored_runs
+from _mcast.review.runs import Runs
 from _mcast.scenario import loader
 from multicast_harness import run_scenario
 from support.scenarios.missing_querier import DELIVERS, STREAM, fix, network, write_scenario

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from _mcast.cli import execute
-from _mcast.engine.batch import alternatives
 from _mcast.engine.netns import NetnsBackend
 from _mcast.errors import ExitCode, HostError
+from _mcast.review import alternatives
 
 pytestmark = pytest.mark.lab
 

@@ -7,10 +7,10 @@ import pytest
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
 from _mcast.plan.types.model import Action, ActionKind, End
+from _mcast.review.runs import Runs
 from support.scenarios.bundled import PLANS
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.usefixtures("kernel")]

@@ -3,8 +3,8 @@
 import pytest
 
 from _mcast.analysis.observations.model import Remark
-from _mcast.engine.runner.stored_runs import load
 from _mcast.errors import ExitCode, LoopError
+from _mcast.review.stored_runs import load
 from multicast_harness import run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.engine.runner.dispatch import Runs
+from _mcast.review.runs import Runs
 from benchmarks.agreement.datagram_agreement_cases.comparison import Result, compare, record
 from benchmarks.agreement.datagram_agreement_cases.generator import generate
 

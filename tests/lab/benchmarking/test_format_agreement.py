@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.errors import HostError
+from _mcast.review.runs import Runs
 from benchmarks.agreement.format_agreement_cases.comparison import (
     MODEL_FILE,
     VERDICTS_FILE,

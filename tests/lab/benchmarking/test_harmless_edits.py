@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from _mcast.engine.runner.dispatch import Runs
+from _mcast.review.runs import Runs
 from _mcast.scenario.loader import files, load
 from benchmarks.agreement.harmless_edits_cases import comparison
 from benchmarks.agreement.harmless_edits_cases.comparison import Trial, generated_variant

@@ -8,9 +8,9 @@ import pytest
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.judge import Status
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
+from _mcast.review.runs import Runs
 from support.scenarios.corosync_files import files, step, write
 
 pytestmark = [

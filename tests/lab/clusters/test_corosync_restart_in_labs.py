@@ -7,9 +7,9 @@ import pytest
 from _mcast.analysis.observations.model import ToolEnded
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.judge import Status
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
+from _mcast.review.runs import Runs
 
 pytestmark = [
     pytest.mark.lab,

@@ -8,9 +8,9 @@ import pytest
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import read
 from _mcast.engine.netns.switches import vswitchd
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
+from _mcast.review.runs import Runs
 from _mcast_site.rollouts.rehearsal.host_links import host_table
 from _mcast_site.rollouts.rehearsal.links import LinkTable, reconcile
 from support.sites.rehearsed_hosts import ovs_host, parse_host, stanza

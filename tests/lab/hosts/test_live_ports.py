@@ -9,7 +9,7 @@ from _mcast.analysis.explanation.model import HopKind
 from _mcast.analysis.explanation.trace import explain
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import PortState
-from _mcast.engine.runner.stored_runs import load
+from _mcast.review.stored_runs import load
 from multicast_harness import open_lab, run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from _mcast.analysis.observations.history import History
-from _mcast.engine.runner.dispatch import observe
+from _mcast.review.runs import observe
 from support.scenarios.overloaded_port import overloaded_port
 from support.scenarios.predicted import plan_of
 

@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from _mcast.analysis.verdicts.judge import judge
-from _mcast.engine.runner.stored_runs import load
+from _mcast.review.stored_runs import load
 from multicast_harness import run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]

@@ -7,7 +7,7 @@ import yaml
 
 from _mcast.analysis.observations.model import PortState
 from _mcast.assumptions import AssumptionCode
-from _mcast.engine.runner.stored_runs import load
+from _mcast.review.stored_runs import load
 from multicast_harness import run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("live-ports")]

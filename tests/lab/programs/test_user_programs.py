@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from _mcast.engine.common.programs import ProgramStartError
-from _mcast.engine.runner import stored_runs
 from _mcast.errors import LabError
 from _mcast.plan.live_steps import StepError
+from _mcast.review import stored_runs
 from _mcast.testing.fixture import LabFailure, open_lab
 from multicast_harness import run_scenario
 

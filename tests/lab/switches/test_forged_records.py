@@ -9,8 +9,8 @@ from itertools import product
 import pytest
 
 from _mcast.analysis.observations.history import History
-from _mcast.engine.runner.dispatch import observe
 from _mcast.plan.build import build_all
+from _mcast.review.runs import observe
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 

@@ -12,9 +12,9 @@ from _mcast.engine.netns.external.cabling_check import CablingError
 from _mcast.engine.netns.linux.namespaces import inside
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.runner.events import PhaseEntered
-from _mcast.engine.runner.stored_runs import load
 from _mcast.errors import ExitCode, HostError
 from _mcast.reporting.text import outcomes
+from _mcast.review.stored_runs import load
 from multicast_harness import run_scenario, scenario_from_data
 from support.fakes.staging_switch import bench
 

@@ -12,7 +12,7 @@ import pytest
 
 from _mcast.analysis.verdicts.judge import Status, judge
 from _mcast.engine.runner.outcome import Outcome
-from _mcast.engine.runner.review.checks import with_review
+from _mcast.review.checks import with_review
 from _mcast.scenario.model import VariantRole
 from _mcast.verdict.acceptance import unaccepted
 from multicast_harness import load_scenario

@@ -6,9 +6,9 @@ import pytest
 import yaml
 
 from _mcast.cli import execute
-from _mcast.engine.runner import stored_runs
 from _mcast.errors import ExitCode, ScenarioError
 from _mcast.plan.build import build
+from _mcast.review import stored_runs
 from multicast_harness import load_scenario, predict
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
 

@@ -2,9 +2,8 @@
 
 import pytest
 
-from _mcast.engine.runner.review.checks import preview
 from _mcast.plan.build import build_variants
-from _mcast.verdict.acceptance import Acceptance
+from _mcast.review.checks import preview
 from multicast_harness import predict
 
 SCENARIO = """\
@@ -95,8 +94,7 @@ SOUND = {
 @pytest.mark.parametrize(("expect", "keys"), EARLY.values(), ids=EARLY)
 def test_check_before_a_timer_expires_is_a_doubt(tmp_path, expect, keys):
     (doubt,) = review_of(tmp_path, expect, **keys).doubts
-    entry = Acceptance.narrowest(doubt, "reviewed")
-    assert (entry.code, dict(entry.parameters)) == ("early-check", {"traffic": "ha", "at": "15 s"})
+    assert (doubt.code, doubt.parameter("traffic"), doubt.parameter("at")) == ("early-check", "ha", "15 s")
 
 
 @pytest.mark.parametrize(("expect", "keys"), STALLED.values(), ids=STALLED)

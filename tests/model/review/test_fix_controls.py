@@ -3,8 +3,8 @@
 import pytest
 
 from _mcast.cli import execute
-from _mcast.engine.runner import stored_runs
 from _mcast.errors import ExitCode
+from _mcast.review import stored_runs
 from multicast_harness import predict, run_scenario
 from support.scenarios.missing_querier import DELIVERS, FAULT, fix, write_scenario
 

@@ -2,8 +2,7 @@
 
 import pytest
 
-from _mcast.engine.runner.review import continuation
-from _mcast.verdict.acceptance import Acceptance
+from _mcast.review import continuation
 from multicast_harness import predict
 from support.scenarios.missing_querier import DELIVERS, FAULT, STREAM, network, write_scenario
 
@@ -178,9 +177,9 @@ SOUND = {
 
 @pytest.mark.parametrize(("subject", "keys"), HARMED.values(), ids=HARMED)
 def test_unstated_harm_is_a_doubt(tmp_path, subject, keys):
-    entry = Acceptance.narrowest(doubts_of(tmp_path, keys)[0], "reviewed")
+    doubt = doubts_of(tmp_path, keys)[0]
     parameters = dict(zip(("traffic", "harm", "nodes"), subject, strict=True))
-    assert (entry.code, dict(entry.parameters)) == ("lasting-harm", parameters)
+    assert (doubt.code, dict(doubt.parameters)) == ("lasting-harm", parameters)
 
 
 @pytest.mark.parametrize("keys", SOUND.values(), ids=SOUND)

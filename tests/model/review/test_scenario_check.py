@@ -51,7 +51,7 @@ def test_lab_runs_each_variant_once_and_the_fault_serves_as_the_control(monkeypa
 
     monkeypatch.setattr(scenario_check, "_execute", execute)
     # Without a result from the model, the control needs a lab.
-    monkeypatch.setattr("_mcast.engine.runner.review.controls._model_passes", lambda _: False)
+    monkeypatch.setattr("_mcast.review.controls._model_passes", lambda _: False)
     check = ScenarioCheck("netns")
     (control,) = check.verify(SCENARIO)["remedy"].review.controls
     assert (control.state, control.backend) == ("violated", "netns")

@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.batch.repetitions import with_repetitions
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.build import build_all
+from _mcast.review.repetitions import with_repetitions
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
 from support.tables import row
 

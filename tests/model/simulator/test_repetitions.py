@@ -6,10 +6,10 @@ import pytest
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.cli import execute
-from _mcast.engine.batch.repetitions import with_repetitions
 from _mcast.engine.runner.predict import predict
 from _mcast.errors import ExitCode
 from _mcast.plan.build import build_all
+from _mcast.review.repetitions import with_repetitions
 from _mcast_site.api.fixing import find_fix
 
 pytest_plugins = ["pytester"]

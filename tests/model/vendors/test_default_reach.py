@@ -6,10 +6,11 @@ import pytest
 
 from _mcast.analysis.verdicts.defaults.reach import find_influence
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.batch import alternatives, cache
-from _mcast.engine.batch.alternatives import with_alternatives
+from _mcast.engine.batch import cache
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.predict import predict
+from _mcast.review import alternatives
+from _mcast.review.alternatives import with_alternatives
 from support.scenarios.predicted import plan_of
 
 SCENARIO = """\

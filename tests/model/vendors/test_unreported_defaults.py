@@ -7,15 +7,15 @@ import pytest
 from _mcast.analysis.verdicts.defaults.reach import find_influence
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
-from _mcast.engine.batch.alternatives import AlternativeSearch, Evaluation, with_alternatives
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.predict import predict
-from _mcast.engine.runner.review.checks import reviewed_outcome
 from _mcast.engine.runner.sensitivity import planned_defaults
+from _mcast.review.alternatives import AlternativeSearch, Evaluation, with_alternatives
 from _mcast.scenario import profiles
 from _mcast.scenario.loader import load
 from _mcast.scenario.profiles.alternatives import alternatives
 from support.scenarios.predicted import plan_of
+from tests.unit.review.small_runs import reviewed_outcome
 
 SCENARIO = """\
 scenario: A feed behind a snooping switch

@@ -13,13 +13,13 @@ import pytest
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.cli import execute
-from _mcast.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles, with_alternatives
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.sensitivity import FILE, Sensitivity
 from _mcast.errors import ExitCode
 from _mcast.plan.build import build, build_all
+from _mcast.review.alternatives import AlternativeSearch, Evaluation, Profiles, with_alternatives
 from _mcast.scenario import profiles
 from _mcast.scenario.loader import load
 from _mcast.scenario.profiles import Profile

@@ -93,7 +93,7 @@ def test_sources_and_default_tests_exist(area):
     ("target", "area", "path"),
     [
         ("plan/controls", "simulator", "plan/controls.py"),
-        ("engine/runner/review/controls.py", "simulator", "engine/runner/review/controls.py"),
+        ("review/controls.py", "simulator", "review/controls.py"),
         ("changes/needs/membership", "sites", "changes/needs/membership.py"),
         ("rollouts/boot_check/evaluation", "sites", "rollouts/boot_check/evaluation.py"),
     ],

@@ -7,9 +7,9 @@ import pytest
 
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.engine.runner import backends
-from _mcast.engine.runner.dispatch import Runs
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import HostError
+from _mcast.review.runs import Runs
 from _mcast_site.replica import scenario_runs
 from _mcast_site.replica.budget import Budget
 

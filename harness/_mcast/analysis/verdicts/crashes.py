@@ -127,7 +127,11 @@ def _address_assumptions(history: History, cluster: PlanCorosync, until_s: float
                 'corosync does so with udp and udpu, and may then not rejoin; use "tool: system" to run it'
             )
             yield AssumptionCode.BUILT_IN_PROGRAM.assumption(
-                file=str(history.plan.file), reason=reason, subject="other-address", node=node
+                file=str(history.plan.file),
+                reason=reason,
+                traffic=cluster.name,
+                subject="other-address",
+                node=node,
             )
 
 

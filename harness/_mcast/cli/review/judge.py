@@ -11,14 +11,14 @@ from _mcast.analysis.observations.history import History
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner import plan_file
 from _mcast.engine.runner.folder import PLAN, SOURCE, check_folder
-from _mcast.engine.runner.review.checks import with_review
-from _mcast.engine.runner.review.conclusion import apply_review, with_stored_review
-from _mcast.engine.runner.stored_runs import evaluate_folder
 from _mcast.errors import ExitCode
 from _mcast.name_matching import format_names
 from _mcast.plan.build import build
 from _mcast.plan.real_switch import check_device_access
 from _mcast.plan.types.model import Plan
+from _mcast.review.assess import Audit, assess
+from _mcast.review.conclusion import with_stored_review
+from _mcast.review.stored_runs import evaluate_folder
 from ..shared import common
 from ..shared.results import Results
 from ..shared.selection import variants
@@ -59,18 +59,16 @@ def command(
         file = scenario or (plan.file if plan.file.exists() else run / SOURCE)
         (variant,) = variants((f"{file}::{other or plan.variant}",), ())
         stored = evaluate_folder(_other_expectations(plan, build(variant)), run)
-        outcome = stored.outcome
-        if variant.name == plan.variant:  # the review simulates the variant, so it must be the one that ran
-            outcome = apply_review(with_review(outcome, stored.records, variant))
+        # The review simulates the variant, so it must be the one that ran.
+        reviewed = variant if variant.name == plan.variant else None
+        outcome = assess(replace(stored.outcome, folder=None), stored.records, reviewed)
     else:
         stored = evaluate_folder(plan, run, explains_fault=True)
         outcome = with_stored_review(stored.outcome, run)
+    if outcome.virtual or not History(stored.records, plan).is_from_earlier_release:
+        outcome = Audit(strict=strict).apply(replace(outcome, folder=None))  # the folder remains unchanged
     results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
-    if strict and (outcome.virtual or not History(stored.records, plan).is_from_earlier_release):
-        from _mcast.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  slow to import
-
-        outcome = with_repetitions(outcome)
-    results.add(outcome)
+    results.add(replace(outcome, folder=run))
     return results.finish()
 
 

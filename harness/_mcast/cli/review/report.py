@@ -12,7 +12,6 @@ import click
 
 from _mcast.engine.runner.attempts import is_superseded
 from _mcast.engine.runner.folder import RECORDS
-from _mcast.engine.runner.stored_runs import folders, load
 from _mcast.errors import ExitCode, ScenarioError
 from _mcast.output import check_output, write_output
 from _mcast.reporting.html.grid import result_of
@@ -20,6 +19,7 @@ from _mcast.reporting.html.masking import Mask
 from _mcast.reporting.html.report import Run, customer_report, report
 from _mcast.reporting.html.target import PAGE
 from _mcast.reporting.results import load_test_result
+from _mcast.review.stored_runs import folders, load
 from _mcast.site_tools import advice_for, declared_advice
 from ..shared import common
 from ..shared.inputs import beside, run_inputs

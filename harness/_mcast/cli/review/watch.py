@@ -24,6 +24,8 @@ from _mcast.reporting.timeline.builder import build_timeline
 from _mcast.reporting.timeline.model import RunTimeline
 from _mcast.reporting.tui.keyboard import Keyboard
 from _mcast.reporting.tui.lines import printable
+from _mcast.review.assess import assess
+from _mcast.scenario.loader import LoadedVariant
 from ..shared import common
 from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.results import Results
@@ -77,16 +79,16 @@ def command(
         return _watch_folder(Path(what), plain=plain, pace=pace)
     if backend is not None and not backends.is_selectable(backend):
         raise click.BadParameter(str(backends.UnknownBackendError(backend)), param_hint="--backend")
-    plan = _one_plan(what, Overrides(seed=seed, speed=speed))
+    variant, plan = _one_plan(what, Overrides(seed=seed, speed=speed))
     backend = backends.requested(backend, plan)
     if backends.is_simulated(backend):
-        return _watch_prediction(plan, backend, plain=plain, pace=pace)
+        return _watch_prediction(variant, plan, backend, plain=plain, pace=pace)
     request = RunRequest(plan=plan, backend=backend, parent=folder, inspector=inspector_for(plan))
-    return _watch_lab(with_chosen_lab(request), plain=plain)
+    return _watch_lab(variant, with_chosen_lab(request), plain=plain)
 
 
-def _one_plan(argument: str, overrides: Overrides) -> Plan:
-    """Return the plan of the selected scenario variant, or of the first variant if none is selected."""
+def _one_plan(argument: str, overrides: Overrides) -> tuple[LoadedVariant, Plan]:
+    """Return the selected scenario variant, or else the first variant, with its plan."""
     chosen = variants((argument,), ())
     if not chosen:
         raise click.UsageError(f"{argument} contains no scenarios to watch")
@@ -97,7 +99,7 @@ def _one_plan(argument: str, overrides: Overrides) -> Plan:
         click.echo(f"watching {chosen[0].name}; other variants: {others}", err=True)
     found = plans(chosen[:1], overrides)
     warn(found)
-    return found[0]
+    return chosen[0], found[0]
 
 
 def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
@@ -113,24 +115,27 @@ def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
     return ExitCode.PASSED
 
 
-def _watch_prediction(plan: Plan, backend: str, *, plain: bool, pace: float | None) -> ExitCode:
+def _watch_prediction(
+    variant: LoadedVariant, plan: Plan, backend: str, *, plain: bool, pace: float | None
+) -> ExitCode:
     prediction = predict(plan, backend=backend)
     outcome = prediction.outcome
     if outcome.error is None and not outcome.interrupted:
         _show(plan, build_timeline(plan, prediction.records, outcome.verdicts), plain=plain, pace=pace)
-    results = Results(wants_json=False, quiet=False, all_assumptions=True)
-    results.add(outcome)
+    results = Results(wants_json=False, quiet=False)
+    results.add(assess(outcome, prediction.records, variant))
     return results.finish()
 
 
-def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
+def _watch_lab(variant: LoadedVariant, request: RunRequest, *, plain: bool) -> ExitCode:
     from _mcast.reporting.tui.feeds import LabFeed  # noqa: PLC0415  loads the rendering libraries
 
     with LabFeed(request) as run:
         if not _follow(run, plain=plain) or run.outcome is None:
             raise KeyboardInterrupt
-    results = Results(wants_json=False, quiet=False, all_assumptions=True)
-    results.add(run.outcome)
+    results = Results(wants_json=False, quiet=False)
+    records = read(run.outcome.folder) if run.outcome.folder and run.outcome.status else ()
+    results.add(assess(run.outcome, tuple(records), variant))
     if run.outcome.folder is not None:
         click.echo(f"to replay this run: {shlex.join(('mcast', 'watch', str(run.outcome.folder)))}", err=True)
     return results.finish()

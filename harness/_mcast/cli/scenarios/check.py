@@ -14,13 +14,13 @@ from _mcast.engine.lab_choice import choose_for_validation
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.limit_locations import check_supported
 from _mcast.engine.runner.program_checks import check_program_files
-from _mcast.engine.runner.review.checks import preview
 from _mcast.errors import ExitCode, Problem, ScenarioError
 from _mcast.plan.build import build_variants
 from _mcast.plan.relevance import omitted_assumptions, relevant_assumptions
 from _mcast.plan.types.disconnections import DisconnectionKind
 from _mcast.plan.types.model import Plan
 from _mcast.reporting.text.assumptions import block, counted
+from _mcast.review.checks import preview
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.profiles import Profile
 from _mcast.scenario.profiles import loader as profiles

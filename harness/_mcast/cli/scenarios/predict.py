@@ -14,11 +14,11 @@ from _mcast.engine.runner import backends
 from _mcast.engine.runner.events import Finished, PhaseEntered, ignore
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
-from _mcast.engine.runner.review.checks import reviewed_outcome
 from _mcast.errors import ExitCode
 from _mcast.plan.types.model import Plan
+from _mcast.review.assess import Audit, assess
 from ..shared import common
-from ..shared.assumption_options import alternatives_option, alternatives_tester, no_cache_option
+from ..shared.assumption_options import alternatives_option, no_cache_option
 from ..shared.progress import ProgressLine
 from ..shared.results import Results
 from ..shared.selection import Overrides, plans, variants, warn
@@ -29,8 +29,8 @@ protocols.
 This command does not build a lab and needs no special privileges. The report and exit codes are the same as
 for mcast run. The same seed always produces exactly the same records.
 
-Each result is predicted again with alternatives of the vendor defaults that no source confirms. That search
-can take minutes for a large scenario or a folder; use --alternatives 0 to skip it.
+A pass is withheld, with exit code 7, if the model finds a counterexample: for example a split brain, an
+outage just after the end of the run, or another seed with which an expectation fails.
 
 \b
 Examples:
@@ -71,13 +71,13 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     if not quiet:
         warn(chosen)
 
-    def run(number: int) -> Outcome:
+    def answer(number: int) -> Outcome:
         plan, listen = chosen[number], line.listen if os.getpid() == own else ignore
         if folder is None:
             prediction = predict(plan, listen=listen, key=_key(plan), explains_fault=results.shows_passes)
-            return reviewed_outcome(prediction, selected[number])
+            return assess(prediction.outcome, prediction.records, selected[number], audit)
         from _mcast.engine.runner.request import RunRequest  # noqa: PLC0415  needed only with --folder
-        from _mcast.engine.runner.session import run_plan  # noqa: PLC0415  needed only with --folder
+        from _mcast.review.runs import Runs  # noqa: PLC0415  needed only with --folder
 
         request = RunRequest(
             plan=plan,
@@ -86,13 +86,12 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             variant=selected[number],
             explains_fault=results.shows_passes,
         )
-        return run_plan(request, listen, _key(plan))
-
-    def answer(number: int) -> Outcome:
-        return test_alternatives(run(number))
+        with Runs(listen=listen, audit=audit) as runs:
+            runs.submit(_key(plan), request)
+            return runs.wait(_key(plan))
 
     own = os.getpid()
-    test_alternatives = alternatives_tester(alternatives, strict=strict, no_cache=no_cache)
+    audit = Audit(strict=strict, alternatives=alternatives, uses_cache=not no_cache)
     given: tuple[str, ...] = () if folder is None else ("--folder", str(folder))
     given += () if alternatives is None else ("--alternatives", str(alternatives))
     results = Results(

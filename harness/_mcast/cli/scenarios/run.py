@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -15,8 +15,7 @@ from _mcast.api.inspecting import inspector_for
 from _mcast.engine.common.real_switch import RealSwitch
 from _mcast.engine.lab_choice import describe_long_run, with_chosen_lab
 from _mcast.engine.runner import backends
-from _mcast.engine.runner.dispatch import Runs
-from _mcast.engine.runner.events import Event, Finished, LabLeftRunning
+from _mcast.engine.runner.events import Event, Finished, LabLeftRunning, Listener, ignore
 from _mcast.engine.runner.folder import DEFAULT_PARENT
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.program_checks import ALLOW_OPTION
@@ -26,9 +25,11 @@ from _mcast.engine.runner.session import order_backends
 from _mcast.errors import ExitCode
 from _mcast.net.sockets.termination_signals import signals_blocked
 from _mcast.output import check_output, write_output
+from _mcast.review.assess import Audit
+from _mcast.review.runs import Runs
 from _mcast.site_tools import declared_advice
 from ..shared import common
-from ..shared.assumption_options import alternatives_option, alternatives_tester, no_cache_option
+from ..shared.assumption_options import alternatives_option, no_cache_option
 from ..shared.host_control_option import host_control_option
 from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.other_hosts import allow_other_hosts_option, can_prompt, confirmation
@@ -234,18 +235,9 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
         if isinstance(event, LabLeftRunning):
             results.report_held(event)
 
-    runs = Runs(jobs=jobs, listen=listen)
-    test_alternatives = alternatives_tester(
-        alternatives, strict=strict, no_cache=no_cache, on_result=runs.advance
-    )
-
-    def revise(key: str, outcome: Outcome) -> Outcome:
-        revised = test_alternatives(outcome)
-        if revised is not outcome:
-            coverage.listen(Finished(key=key, outcome=revised))
-        return revised
-
-    ended = _run(requests, runs, line, results, revise)
+    audit = Audit(strict=strict, alternatives=alternatives, uses_cache=not no_cache)
+    runs = Runs(jobs=jobs, listen=listen, audit=audit)
+    ended = _run(requests, runs, line, results, coverage.listen if audit.is_requested else ignore)
     coverage.close()
     _write_page(html, results)
     if junit is not None:
@@ -330,33 +322,33 @@ def _run(
     runs: Runs,
     line: ProgressLine,
     results: Results,
-    revise: Callable[[str, Outcome], Outcome],
+    on_audited: Listener,
 ) -> ExitCode:
     """Execute all requested runs and print their results in command-line order.
 
-    ``revise`` updates the assumptions of a finished run. On Ctrl-C, the labs are torn down and the unfinished
-    runs are reported.
+    ``on_audited`` receives the final outcome of each run. On Ctrl-C, the labs are torn down and the
+    unfinished runs are reported.
     """
     waiting = list(requests)
-    revised: dict[str, Outcome] = {}
+    finished: dict[str, Outcome] = {}
     with runs:
         try:
             with signals_blocked():  # every run must have an outcome after an interrupt
                 for key, request in requests.items():
                     runs.submit(key, request)
             while waiting:
-                # Revise the runs as they end, so that the search for alternatives overlaps the other labs.
-                key = runs.wait_for_any([key for key in waiting if key not in revised])
-                revised[key] = runs.wait(key)  # the run has finished, so it is reported even after Ctrl-C
-                revised[key] = revise(key, revised[key])
-                while waiting and waiting[0] in revised:
+                # Audit the runs as they end, so that the search for alternatives overlaps the other labs.
+                key = runs.wait_for_any([key for key in waiting if key not in finished])
+                finished[key] = runs.wait(key)
+                on_audited(Finished(key=key, outcome=finished[key]))
+                while waiting and waiting[0] in finished:
                     line.clear()
-                    results.add(revised.pop(waiting.pop(0)))
+                    results.add(finished.pop(waiting.pop(0)))
         except KeyboardInterrupt:
             line.clear()
             click.echo("tearing down", err=True)
     for key in waiting:
-        results.add(revised.get(key) or runs.wait(key))
+        results.add(finished.get(key) or runs.wait(key))
     if slowdown := runs.describe_slowdown():
         click.echo(f"note: {slowdown}", err=True)
     return results.finish()

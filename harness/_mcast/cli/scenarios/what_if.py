@@ -10,7 +10,7 @@ import click
 
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.errors import ExitCode
-from _mcast.reporting.text.assumptions import overview
+from _mcast.reporting.text.assumptions import counterexample_lines, overview
 from _mcast.terminal import fit_terminal, terminal_width
 from _mcast.testing.what_if import table
 from _mcast.testing.what_if.answer import Row, answers
@@ -146,10 +146,13 @@ def _print(found: list[table.ResultTable], form: str, *, all_assumptions: bool) 
     match form:
         case "csv":
             click.echo(table.as_csv(found), nl=False)
-            for line in overview(
-                {answered.name: answered.assumptions for answered in found}, show_all=all_assumptions
-            ):
-                click.echo(line, err=True)
+            for answered in found:
+                listed = {answered.name: answered.assumptions} if all_assumptions else {}
+                for line in (
+                    *counterexample_lines(answered.counterexamples),
+                    *overview(listed, show_all=True),
+                ):
+                    click.echo(line, err=True)
         case "json":
             click.echo(json.dumps(table.as_data(found), indent=2))
         case _:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from _mcast.engine.runner.folder import LOG, PLAN, RECORDS, SOURCE, TEST_RESULT
 from _mcast.engine.runner.paths import relative_path
-from _mcast.engine.runner.stored_runs import folders
+from _mcast.review.stored_runs import folders
 
 
 def run_inputs(argument: Path) -> Iterator[Path]:

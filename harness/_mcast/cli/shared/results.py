@@ -16,7 +16,7 @@ from _mcast.engine.runner.events import LabLeftRunning
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import ExitCode
 from _mcast.reporting.text import outcomes
-from _mcast.reporting.text.assumptions import count_line, overview
+from _mcast.reporting.text.assumptions import overview
 from _mcast.scenario.source.duration import format_elapsed
 from _mcast.terminal import terminal_width, wrap_lines
 
@@ -125,7 +125,7 @@ class Results:
     def finish(self) -> ExitCode:
         """Print the remaining output and return the overall exit code."""
         retries = sum(outcome.retries for outcome in self._outcomes)
-        if not self._wants_json:
+        if self.quiet and self._all_assumptions and not self._wants_json:
             self._print_hidden_assumptions()
         if self._wants_json:
             documents = [outcomes.data(outcome) for outcome in self._outcomes]
@@ -138,19 +138,10 @@ class Results:
         return most_severe(outcome.exit_code for outcome in self._outcomes)
 
     def _print_hidden_assumptions(self) -> None:
-        """Count the passes that have assumptions. In quiet mode, ``--all`` lists them here instead."""
+        """List the assumptions of the passes that quiet mode has not printed."""
         passed = [outcome for outcome in self._outcomes if outcome.exit_code is ExitCode.PASSED]
-        if not self._all_assumptions:
-            # Quiet mode has not printed the warnings either.
-            hidden = [
-                item.open_assumptions if self.quiet else outcomes.listed_assumptions(item) for item in passed
-            ]
-            if line := count_line(hidden, "--all"):
-                click.echo(line, err=self.quiet or len(passed) < len(self._outcomes))
-        elif self.quiet:
-            by_name = {outcome.plan.name: outcome.open_assumptions for outcome in passed}
-            for line in overview(by_name, show_all=True):
-                click.echo(line, err=True)
+        for line in overview({item.plan.name: item.open_assumptions for item in passed}, show_all=True):
+            click.echo(line, err=True)
 
 
 def most_severe(codes: Iterable[ExitCode]) -> ExitCode:

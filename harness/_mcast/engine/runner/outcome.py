@@ -17,9 +17,10 @@ from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ExitCode, HarnessError
 from _mcast.plan.types.model import Plan
 from _mcast.verdict import decide
-from _mcast.verdict.acceptance import Acceptance, unaccepted, used_entries
+from _mcast.verdict.acceptance import Acceptance, subjects_of, unaccepted, used_entries
+from _mcast.verdict.counterexamples import is_counterexample
+from .findings import Review
 from .program_checks import ALLOW_OPTION
-from .review.model import Review
 
 if TYPE_CHECKING:
     from _mcast.analysis.comparison.model import Comparison
@@ -82,6 +83,10 @@ class Outcome:
         """Return the assumptions that could affect this result, including accepted assumptions."""
         own, proof = self._assumptions_of_runs(), self.review.proof
         of_control = () if proof is None else proof.assumptions_besides(own)
+        # The review repeats an assumption for which it has found a counterexample.
+        repeated = {(item.code, subjects_of(item)) for item in self.review.doubts if is_counterexample(item)}
+        if repeated:
+            own = tuple(item for item in own if (item.code, subjects_of(item)) not in repeated)
         return (*self.review.doubts, *own, *of_control)
 
     @property
@@ -89,14 +94,19 @@ class Outcome:
         """Return the assumptions that the scenario does not accept. They withhold a strict pass."""
         return unaccepted(self.assumptions, self.plan.accepted)
 
-    def assumptions_against(self, verdict: str) -> tuple[Assumption, ...]:
-        """Return the open assumptions that an import has marked as able to decide a "pass" or a "failure".
+    @property
+    def counterexamples(self) -> tuple[Assumption, ...]:
+        """Return the open assumptions that withhold a pass outside strict mode."""
+        found = [item for item in self.assumptions if is_counterexample(item)]
+        if self.plan.role:  # the reproduced symptom tests the guesses of an import
+            tested = {item for item in self.plan.assumptions if item.parameter("withholds")}
+            found = [item for item in found if item not in tested]
+        return unaccepted(found, self.plan.accepted)
 
-        A fault or a fix has none, because the symptom that it reproduces tests them.
-        """
-        if self.plan.role:
-            return ()
-        return tuple(item for item in self.open_assumptions if item.parameter("withholds") == verdict)
+    @property
+    def doubts(self) -> tuple[Assumption, ...]:
+        """Return the assumptions that withhold a pass in the mode of this run."""
+        return self.open_assumptions if self.strict else self.counterexamples
 
     @property
     def accepted(self) -> tuple[Acceptance, ...]:
@@ -159,8 +169,7 @@ class Outcome:
             return other.exit_code
         if self.comparison is not None and not self.comparison.passes:
             failures.append(self.comparison)
-        # Without strict mode, a pass only claims that the scenario meets its expectations as it is written.
-        doubts = self.open_assumptions if strict else self.assumptions_against("pass")
+        doubts = self.open_assumptions if strict else self.counterexamples
         return decide(failures, (*guessed, *doubts)).exit_code
 
     @property

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from _mcast.analysis.observations.model import Record
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
 from ..common.inspection import HostInspector
 from ..common.real_switch import RealSwitch
 from .events import PROGRESS_EVERY_S
 from .folder import DEFAULT_PARENT
+from .outcome import Outcome
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -68,3 +71,5 @@ class RunRequest:
     progress_every_s: float = PROGRESS_EVERY_S
     variant: LoadedVariant | None = None
     """The user's scenario from which the plan was built. Without it, a pass is not reviewed."""
+    review: Callable[[Outcome, Sequence[Record], LoadedVariant | None], Outcome] | None = None
+    """The function that reviews the run in its own process. ``Runs`` sets it."""

@@ -19,7 +19,6 @@ from _mcast.scenario.profiles import DataPlane
 from .outcome import Outcome
 
 FILE = "alternatives.json"
-DEFAULT_ALTERNATIVES = 200
 STRICT_ALTERNATIVES = 2000
 
 Unknown = tuple[str, str]
@@ -62,11 +61,11 @@ class Sensitivity:
 def alternatives_limit(given: int | None, *, strict: bool) -> int:
     """Return the maximum number of combinations of vendor defaults to predict for one verdict.
 
-    The default is higher in strict mode, where an assumption that was not tested fails the build.
+    By default, only strict mode searches the combinations, because an untested assumption fails its build.
     """
     if given is not None:
         return given
-    return STRICT_ALTERNATIVES if strict else DEFAULT_ALTERNATIVES
+    return STRICT_ALTERNATIVES if strict else 0
 
 
 def unknown_of(assumption: Assumption) -> Unknown:

@@ -31,8 +31,6 @@ from .outcome import Outcome
 from .program_checks import check_allowed, check_program_files
 from .recorder import JUDGE_PHASE, RunMonitor
 from .request import RunRequest
-from .review.checks import with_review
-from .review.conclusion import conclude
 from .scenario_copy import scenario_copy
 from .transcripts import Transcripts
 
@@ -84,7 +82,7 @@ def preload(request: RunRequest) -> None:
 
 def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> Outcome:
     """Run a plan in the current process. Errors and KeyboardInterrupt are reported in the outcome."""
-    return conclude(_run_plan(request, listen, key)[0])
+    return _run_plan(request, listen, key)[0]
 
 
 def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
@@ -96,7 +94,7 @@ def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
         return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
     try:
         outcome, records = _carry_out(request, backend, folder, listen, key)
-        return with_review(_compared(request, outcome, records), records, request.variant), records
+        return _reviewed(request, outcome, records), records
     finally:
         folder.release()
 
@@ -143,7 +141,12 @@ def execute_run(
     The run folder is always complete when this function returns.
     """
     outcome, records = _carry_out(request, backend, folder, listen, key)
-    return with_review(_compared(request, outcome, records), records, request.variant)
+    return _reviewed(request, outcome, records)
+
+
+def _reviewed(request: RunRequest, outcome: Outcome, records: Sequence[Record]) -> Outcome:
+    outcome = _compared(request, outcome, records)
+    return outcome if request.review is None else request.review(outcome, records, request.variant)
 
 
 def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) -> Outcome:

@@ -34,6 +34,10 @@ class DoubtfulWarning(NamedTuple):
     message: str
 
 
+class DefaultProfileWarning(DoubtfulWarning):
+    """A warning about a switch without a profile. It is not a counterexample, as a bridge may be meant."""
+
+
 class ErrorCollector:
     """Collects the validation errors of one variant so that they can all be reported at once.
 

@@ -22,7 +22,7 @@ from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import ExitCode
 from ..results import STATES_BY_SEVERITY, Finding, Result
 from ..text import grid
-from ..text.assumptions import counted
+from ..text.outcomes import describe_doubts
 from ..text.terminal import collect_notes
 from ..timeline.summary import verdict_summary
 from .assumptions import anonymized
@@ -73,8 +73,8 @@ class Row:
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
-        """The assumptions of all run results in one row of the overview grid, without duplicates."""
-        results = filter(None, self.results)
+        """The assumptions of the results in this row that did not pass, without duplicates."""
+        results = (result for result in self.results if result and result.state not in {_PASSED, "completed"})
         return tuple(dict.fromkeys(assumption for result in results for assumption in result.assumptions))
 
 
@@ -146,7 +146,6 @@ def render_grid(results: Sequence[Result], *, title: str) -> str:
         passed=rows[len(wrong) :],
         has_tests=any(result.is_test for result in results),
         counts={state: count for state, count in counts.items() if count},
-        with_assumptions=sum(bool(result.assumptions) for result in results),
     )
 
 
@@ -188,7 +187,7 @@ def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
         first = next((verdict for verdict in wrong if verdict.status is Status.FAILED), wrong[0])
         return verdict_summary(first)
     if outcome.exit_code is ExitCode.UNVERIFIED:
-        return f"the run passed but depends on {counted(outcome.open_assumptions)}"
+        return describe_doubts(outcome)
     if outcome.other is not None and outcome.other.error is not None:
         return f"could not be compared with {outcome.other.backend}: {_reason(outcome.other, ())}"
     if outcome.comparison is not None:

@@ -17,9 +17,9 @@ from _mcast.analysis.explanation.text import contradiction_notes, format_hops
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
-from _mcast.engine.runner.stored_runs import StoredRun, load
 from _mcast.errors import ScenarioError
 from _mcast.plan.types.model import Plan
+from _mcast.review.stored_runs import StoredRun, load
 from ..diagram.layout import describe_period
 from ..diagram.model import Diagram
 from ..diagram.svg import STYLE, svg

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from _mcast.assumptions import MAX_SHOWN, Assumption, summarize
 from _mcast.text import count
-from _mcast.verdict.acceptance import PLACEHOLDER, Acceptance, unaccepted, used_entries
+from _mcast.verdict.acceptance import PLACEHOLDER, Acceptance, narrowest_entries, unaccepted, used_entries
 
 _INDENT = "    "
 
@@ -60,27 +60,23 @@ def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = Fa
         yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first))
 
 
-def count_line(results: Sequence[Sized], option: str) -> str:
-    """Return the line that counts the results with assumptions, or an empty string if there are none."""
-    affected = sum(map(bool, results))
-    if not affected:
-        return ""
-    subject = f"{affected} of {len(results)} passes" if len(results) > 1 else "the pass"
-    return f"{subject} {'depends' if affected == 1 else 'depend'} on assumptions; use {option} to list them"
+def counterexample_lines(counterexamples: Iterable[Assumption]) -> list[str]:
+    """Return one line for each finding that withholds a pass."""
+    return [f"counterexample ({item.code}): {_one_line(str(item))}" for item in counterexamples]
 
 
 def accept_hint(assumptions: Iterable[Assumption], written: Iterable[Acceptance] = ()) -> list[str]:
-    """Return the lines that show the narrowest ``accept`` entries. They must be printed without wrapping.
+    """Return the commands that reproduce findings, and their ``accept`` entries. Do not wrap these lines.
 
     An entry is not shown if the scenario's ``written`` entries include one that only lacks its reason.
     """
     completed = [replace(entry, why="") for entry in written if entry.why == PLACEHOLDER]
     assumptions = tuple(assumptions)
-    lines = []
+    lines = [f"reproduce: {command}" for item in assumptions if (command := item.parameter("reproduce"))]
     if used_entries(assumptions, completed):
         lines.append(f'after a review, replace {PLACEHOLDER} in the scenario\'s "accept" entries')
     if others := unaccepted(assumptions, completed):
-        lines.append(f"after a review, add this to the scenario or variant, and replace {PLACEHOLDER}:")
+        lines.append(f"if this is intended, add this to the scenario or variant, and replace {PLACEHOLDER}:")
         lines += format_accept_entries(others)
     return lines
 
@@ -90,7 +86,7 @@ def format_accept_entries(assumptions: Iterable[Assumption]) -> list[str]:
     import yaml  # noqa: PLC0415  most runs print no entries
 
     lines = ["accept:"]
-    for entry in dict.fromkeys(Acceptance.narrowest(assumption, PLACEHOLDER) for assumption in assumptions):
+    for entry in narrowest_entries(assumptions, PLACEHOLDER):
         text = yaml.safe_dump(entry.as_data(), default_flow_style=True, sort_keys=False, width=math.inf)
         lines.append(f"  - {text.strip()}")
     return lines

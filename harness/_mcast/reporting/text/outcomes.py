@@ -7,18 +7,19 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption
+from _mcast.engine.runner.findings import Review
 from _mcast.engine.runner.outcome import Outcome
-from _mcast.engine.runner.review.model import Review
 from _mcast.errors import ExitCode, HostError
 from _mcast.plan.relevance import omitted_assumptions
-from _mcast.verdict.acceptance import Acceptance
-from .assumptions import accept_hint, block, counted
+from _mcast.verdict.acceptance import Acceptance, narrowest_entries
+from _mcast.verdict.counterexamples import is_counterexample
+from .assumptions import accept_hint, block, counted, counterexample_lines
 from .data import as_json
 from .terminal import NOT_COMPARED, Compared, collect_notes, render, summary_line
 
@@ -27,14 +28,16 @@ class ListedAssumptions:
     """Remembers which result of a session has listed an assumption, so that later results can refer to it."""
 
     def __init__(self) -> None:
-        self._first: dict[tuple[Path, Acceptance], str] = {}
+        self._first: dict[tuple[Path, tuple[Acceptance, ...]], str] = {}
 
     def claim(self, outcome: Outcome) -> dict[Assumption, str]:
         """Record the assumptions of a result. Return the name of the earlier result for each repetition."""
         repeated = {}
         for assumption in _unreviewed(outcome):
+            if is_counterexample(assumption):  # each result shows its own evidence
+                continue
             # Each file needs its own accept entry.
-            key = outcome.plan.file, Acceptance.narrowest(assumption, "")
+            key = outcome.plan.file, narrowest_entries((assumption,), "")
             first = self._first.setdefault(key, outcome.plan.name)
             if first != outcome.plan.name:
                 repeated[assumption] = first
@@ -58,6 +61,9 @@ def text(
         return _without_verdicts(outcome)
     repeated = {} if listed is None or all_assumptions else listed.claim(outcome)
     to_review = (item for item in _unreviewed(outcome) if item not in repeated)
+    # The other assumptions may explain a failure, but they are not the reason for a withheld pass.
+    lists_all = all_assumptions or outcome.strict or outcome.status is not Status.PASSED
+    assumptions = _assumption_lines(outcome, repeated, show_all=all_assumptions) if lists_all else []
     return render(
         outcome.plan,
         outcome.verdicts,
@@ -69,10 +75,7 @@ def text(
         impairments=outcome.impairments,
         remarks=outcome.remarks,
         compared=_compared(outcome),
-        assumptions=[
-            *_review_lines(outcome),
-            *_assumption_lines(outcome, repeated, show_all=all_assumptions),
-        ],
+        assumptions=[*counterexample_lines(_counterexamples(outcome)), *_review_lines(outcome), *assumptions],
         unverified=outcome.exit_code is ExitCode.UNVERIFIED,
         hint=accept_hint(to_review, outcome.plan.accepted),
         width=width,
@@ -83,7 +86,11 @@ def _unreviewed(outcome: Outcome) -> tuple[Assumption, ...]:
     """Return the assumptions that withhold the pass of an unverified run. No entry accepts a failure."""
     if outcome.exit_code is not ExitCode.UNVERIFIED or outcome.status is not Status.PASSED:
         return ()
-    return outcome.open_assumptions if outcome.strict else outcome.assumptions_against("pass")
+    return outcome.doubts
+
+
+def _counterexamples(outcome: Outcome) -> tuple[Assumption, ...]:
+    return outcome.counterexamples if outcome.status is Status.PASSED else ()
 
 
 def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False) -> str:
@@ -107,13 +114,15 @@ def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False) -> st
 
 
 def listed_assumptions(outcome: Outcome) -> tuple[Assumption, ...]:
-    """Return the assumptions that are neither accepted nor printed as warnings."""
-    return tuple(item for item in outcome.open_assumptions if item not in outcome.review.doubts)
+    """Return the assumptions that are neither accepted nor printed as counterexamples or warnings."""
+    printed = {*_counterexamples(outcome), *outcome.review.doubts}
+    return tuple(item for item in outcome.open_assumptions if item not in printed)
 
 
 def run_warnings(outcome: Outcome) -> list[str]:
     """Return the warnings that a run has added to those of its plan, which commands print before the run."""
     doubts = [item for item in outcome.open_assumptions if item in outcome.review.doubts]
+    doubts = [item for item in doubts if item not in _counterexamples(outcome)]
     if outcome.exit_code is not ExitCode.UNVERIFIED:  # an unverified result must state all of its reasons
         doubts = [item for item in doubts if item not in outcome.plan.doubtful_warnings]
     return [f"warning: {warning}" for warning in (*doubts, *outcome.review.warnings)]
@@ -170,7 +179,7 @@ def data(outcome: Outcome) -> dict[str, Any]:
     """Return the verdicts and metadata of a run as JSON-compatible data."""
     return {
         **as_json(outcome.plan, outcome.verdicts),
-        "status": outcome.status.value if outcome.status else _state(outcome),
+        "status": _state(outcome),
         "backend": outcome.backend,
         "kernel": outcome.kernel,
         "real_s": round(outcome.real_s, 3),
@@ -183,6 +192,7 @@ def data(outcome: Outcome) -> dict[str, Any]:
         "remarks": list(outcome.remarks),
         "retries": outcome.retries,
         "assumptions": [assumption.as_data() for assumption in outcome.assumptions],
+        "counterexamples": [assumption.as_data() for assumption in _counterexamples(outcome)],
         "accepted": [entry.as_data() for entry in outcome.accepted],
         "warnings": list(outcome.warnings),
         "controls": [asdict(control) for control in outcome.review.controls],
@@ -206,7 +216,9 @@ def _compared_data(outcome: Outcome, other: Outcome) -> dict[str, Any]:
 
 def _without_verdicts(outcome: Outcome) -> str:
     plan = outcome.plan
-    words = [f"{plan.name} [{outcome.backend} seed={plan.seed}]  {_state(outcome).upper()}"]
+    words = [
+        f"{plan.name} [{outcome.backend} seed={plan.seed}]  {_state(replace(outcome, status=None)).upper()}"
+    ]
     if outcome.error is not None:
         words.append(str(outcome.error))
     words.extend(outcome.remarks)
@@ -219,7 +231,17 @@ def _without_verdicts(outcome: Outcome) -> str:
     return "\n".join(words)
 
 
+def describe_doubts(outcome: Outcome) -> str:
+    """State in one line why a pass is withheld."""
+    if outcome.counterexamples:
+        return counterexample_lines(outcome.counterexamples)[0]
+    return f"the run passed but depends on {counted(outcome.open_assumptions)}"
+
+
 def _state(outcome: Outcome) -> str:
+    if outcome.status is not None:
+        is_withheld = outcome.status is Status.PASSED and outcome.exit_code is ExitCode.UNVERIFIED
+        return "unverified" if is_withheld else outcome.status.value
     if outcome.is_stalled:
         return "inconclusive"
     return "interrupted" if outcome.error is None else "error"

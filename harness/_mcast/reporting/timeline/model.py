@@ -222,6 +222,8 @@ class RunTimeline:
     wrong: Explanation | None
     remarks: tuple[str, ...]
     assumptions: tuple[Assumption, ...] = ()
+    is_withheld: bool = False
+    """Whether the run meets its expectations, but a counterexample withholds the pass."""
     change: str = ""
     """The differences of a fix from its fault."""
     loss: str = ""

@@ -57,13 +57,17 @@ def with_review_findings(story: RunTimeline, outcome: Outcome) -> RunTimeline:
     change = outcome.review.change
     story = replace(story, change=change, remarks=tuple(note for note in story.remarks if note != change))
     doubts = unaccepted(outcome.review.doubts, outcome.plan.accepted)
-    story = replace(story, assumptions=(*doubts, *unaccepted(story.assumptions, outcome.plan.accepted)))
+    if outcome.status is Status.PASSED:
+        doubts = tuple(dict.fromkeys((*outcome.counterexamples, *doubts)))
+        story = replace(story, assumptions=doubts, is_withheld=bool(outcome.counterexamples))
+    else:
+        story = replace(story, assumptions=(*doubts, *unaccepted(story.assumptions, outcome.plan.accepted)))
     if story.summary is None:
         return story
     action = story.summary.action
     if outcome.review.refutes_fix:
         action = "Correct the expectations of the fix, and repeat the run."
-    elif doubts and story.role != "fault":
+    elif doubts and (story.is_withheld or story.role != "fault"):
         action = f"Review the scenario: {doubts[0].reason}."
     return replace(story, summary=replace(story.summary, action=action))
 

@@ -34,11 +34,14 @@ class AssumptionEntry(Strict):
 
 
 class AcceptEntry(Strict):
-    """A reviewed assumption, which no longer withholds a pass in strict mode."""
+    """A reviewed assumption, which no longer withholds a pass."""
 
     model_config = ConfigDict(coerce_numbers_to_str=True)
 
     code: AssumptionCode = Field(description="The code of the assumptions to accept.")
+    subject: str = Field(
+        "", description="The subject that the run has printed, or a prefix of it, such as juniper-ex."
+    )
     parameters: dict[str, str] = Field(
         {}, description='Accept only assumptions with these parameters. "text" is the quoted input.'
     )
@@ -53,4 +56,5 @@ class AcceptEntry(Strict):
 
     def as_acceptance(self) -> Acceptance:
         """Convert this entry of a scenario file to the object that plans and reports use."""
-        return Acceptance(code=self.code, parameters=tuple(self.parameters.items()), why=self.why)
+        parameters = tuple(self.parameters.items())
+        return Acceptance(code=self.code, subject=self.subject, parameters=parameters, why=self.why)

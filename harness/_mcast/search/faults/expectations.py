@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import shutil
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.judge import Status
 from _mcast.engine.common.programs import default_settings
 from _mcast.engine.runner import backends
-from _mcast.engine.runner.dispatch import Runs
+from _mcast.engine.runner.findings import Review
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.request import RunRequest
@@ -20,6 +24,8 @@ from _mcast.plan.types import expected
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.programs import ProgramCheck
 from _mcast.reporting.text.terminal import render
+from _mcast.review.checks import find_in_run
+from _mcast.review.runs import Runs
 from _mcast.scenario.file_names import SUFFIX
 from _mcast.scenario.loader import LoadedVariant, load, revise_variant
 from _mcast.scenario.model import Environment
@@ -80,7 +86,10 @@ class ScenarioSubject:
         # A step without effect means that the scenario's own timeline changes the same link or querier.
         if not saved and (conflicts := [found for found in plan.warnings if found not in self._warnings]):
             return Trial(schedule=schedule, problem=conflicts[0].message, is_skipped=True)
-        outcome = self._execute(plan, label)
+        outcome, records = self._execute(plan, label)
+        if outcome.status is Status.PASSED:
+            findings = find_in_run(self._variant, outcome, History(records, plan))
+            outcome = replace(outcome, review=Review(doubts=tuple(findings)))
         failed = [index for index, verdict in enumerate(outcome.verdicts) if verdict.status is Status.FAILED]
         trial = Trial(schedule=schedule, assumptions=outcome.assumptions, environment=self._environment)
         if outcome.status is Status.PASSED:
@@ -132,18 +141,20 @@ class ScenarioSubject:
 
         return revise_variant(self._variant, early=lambda tree: tree, late=append)
 
-    def _execute(self, plan: Plan, label: str) -> Outcome:
+    def _execute(self, plan: Plan, label: str) -> tuple[Outcome, Sequence[Record]]:
         if self._request.backend == backends.MODEL:
-            outcome = predict(plan).outcome
+            prediction = predict(plan)
+            outcome, records = prediction.outcome, prediction.records
         else:
             with Runs(jobs=1) as runs:
                 runs.submit(label, replace(self._request, plan=plan, suffix=f"-{label}"))
                 outcome = runs.wait(label)
+            records = tuple(read(outcome.folder)) if outcome.folder and outcome.status else ()
         if outcome.interrupted:
             raise KeyboardInterrupt
         if outcome.error is not None:
             raise outcome.error
-        return outcome
+        return outcome, records
 
 
 def _daemons(plan: Plan) -> list[tuple[str, str]]:

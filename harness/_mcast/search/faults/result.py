@@ -11,12 +11,13 @@ from typing import Any
 from _mcast.assumptions import Assumption
 from _mcast.errors import ExitCode
 from _mcast.name_matching import format_names
-from _mcast.reporting.text.assumptions import block
+from _mcast.reporting.text.assumptions import accept_hint, block, counterexample_lines
 from _mcast.scenario.model import Environment
 from _mcast.scenario.source.duration import text as seconds
 from _mcast.text import count
 from _mcast.verdict import decide
 from _mcast.verdict.acceptance import Acceptance, unaccepted
+from _mcast.verdict.counterexamples import is_counterexample
 from .schedule import Schedule, Trial, timeline
 from .space import KINDS, FaultSpace
 
@@ -91,9 +92,14 @@ class SearchResult:
         doubts: list[object] = [*self.inconclusive]
         if not self.passed or self._is_mostly_skipped:
             doubts.append("too few schedules ran")
-        if self.strict:
-            doubts += unaccepted(self.assumptions, self.accepted)
-        return decide(failures, doubts).exit_code
+        return decide(failures, (*doubts, *self.open_doubts)).exit_code
+
+    @property
+    def open_doubts(self) -> tuple[Assumption, ...]:
+        """The assumptions that withhold a pass: the counterexamples, or in strict mode all that are open."""
+        return unaccepted(
+            (item for item in self.assumptions if self.strict or is_counterexample(item)), self.accepted
+        )
 
     @property
     def _is_mostly_skipped(self) -> bool:
@@ -157,8 +163,13 @@ class SearchResult:
         if self.failure is not None and self.failure.violation:
             heading += f": {self.failure.violation}"  # A page and pytest's summary show only this line.
         body = self._failure_lines(self.failure) if self.failure else self._coverage_lines()
-        assumptions = block(self.assumptions, show_all=all_assumptions)
-        return "\n".join((heading, *body, *self._unevaluated_lines(), *assumptions))
+        lines = [heading, *body, *self._unevaluated_lines()]
+        if all_assumptions or self.strict or self.failure is not None:
+            lines += block(self.assumptions, show_all=all_assumptions)
+        if self.failure is None:
+            lines += counterexample_lines(filter(is_counterexample, self.open_doubts))
+            lines += accept_hint(self.open_doubts, self.accepted)
+        return "\n".join(lines)
 
     def __str__(self) -> str:
         return self.text()

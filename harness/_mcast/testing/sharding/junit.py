@@ -66,7 +66,7 @@ def _case(run: RunResult) -> ET.Element:
     if (tag := _ELEMENTS.get(run.result.state)) is not None:
         element = ET.SubElement(case, tag, message=_legal(run.result.reason))
         element.text = _legal(run.text or run.result.reason)
-    if assumptions:  # GitLab does not show properties.
+    if assumptions and tag is not None:  # GitLab does not show properties.
         ET.SubElement(case, "system-out").text = _legal("\n".join(block(assumptions)))
     return case
 

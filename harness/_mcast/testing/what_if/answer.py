@@ -12,9 +12,12 @@ from _mcast.analysis.verdicts.model import OffendingDatagram, Status, Verdict
 from _mcast.assumptions import Assumption
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
-from _mcast.engine.runner.predict import Prediction
+from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
 from _mcast.errors import HarnessError
+from _mcast.plan.build import build
 from _mcast.plan.types.model import Origin, Plan
+from _mcast.review.assess import assess
+from _mcast.review.variations import without_command
 from _mcast.scenario.source.duration import text as seconds
 from .question import Question, Setting, VaryError
 
@@ -34,11 +37,18 @@ class Cell:
     got: str
     first_wrong: OffendingDatagram | None
     cause: str
+    is_withheld: bool = False
+    """Whether the expectation is met, but a counterexample withholds the pass of its row."""
+
+    @property
+    def state(self) -> str:
+        """The status of the expectation, or ``unverified`` if its pass is withheld."""
+        return "unverified" if self.is_withheld else self.status.value
 
     @property
     def text(self) -> str:
         """The text of the cell, such as ``failed: lost at 262 s (12.67%)``."""
-        return f"{self.status.value}: {self.figure}" if self.figure else self.status.value
+        return f"{self.state}: {self.figure}" if self.figure else self.state
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,6 +63,12 @@ class Row:
     cells: tuple[Cell, ...] = ()
     refusal: str = ""
     assumptions: tuple[Assumption, ...] = ()
+    counterexamples: tuple[Assumption, ...] = ()
+
+    @property
+    def has_failure(self) -> bool:
+        """Whether an expectation is not met, possibly because one of the assumptions is wrong."""
+        return any(cell.status is not Status.PASSED for cell in self.cells)
 
 
 def answer(question: Question, setting: Setting) -> Row:
@@ -87,9 +103,23 @@ def answers(question: Question, *, jobs: int | None = None, by: Batch | None = N
             row_cells, cached = result
             if cached not in restored:
                 restored[cached] = restore_paths(cached, question.plan(setting))
-            yield Row(
+            row = Row(
                 setting=setting, expectations=expectations, cells=row_cells, assumptions=restored[cached]
             )
+            yield row if row.has_failure else _reviewed(row, question)
+
+
+def _reviewed(row: Row, question: Question) -> Row:
+    """Apply the review to a row that meets all expectations. Raises KeyboardInterrupt."""
+    variant = question.scenario(row.setting)
+    prediction = predict_or_interrupt(build(variant))
+    outcome = assess(prediction.outcome, prediction.records, variant)
+    if outcome.interrupted:
+        raise KeyboardInterrupt
+    found = outcome.counterexamples if outcome.status is Status.PASSED else ()
+    reviewed = (replace(_cell(verdict), is_withheld=bool(found)) for verdict in outcome.verdicts)
+    # The commands of the review refer to the file, which lacks the settings of this row.
+    return replace(row, cells=tuple(reviewed), counterexamples=tuple(map(without_command, found)))
 
 
 def _cells_and_assumptions(found: Prediction) -> tuple[tuple[Cell, ...], tuple[Assumption, ...]]:

@@ -9,17 +9,19 @@ import csv
 import io
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import chain
 from typing import Any
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption
 from _mcast.plan.types.model import Origin
-from _mcast.reporting.text.assumptions import block, counted
+from _mcast.reporting.text.assumptions import block, counted, counterexample_lines
 from _mcast.reporting.text.colour import Painter
 from _mcast.scenario.file_names import scenario_stem
 from _mcast.scenario.source import to_data
 from _mcast.terminal import wrap_lines
 from _mcast.text import count
+from _mcast.verdict.acceptance import subjects_of
 from .answer import Cell, Row
 from .question import Question
 
@@ -57,6 +59,15 @@ class ResultTable:
         return tuple(dict.fromkeys(assumption for row in self.rows for assumption in row.assumptions))
 
     @property
+    def counterexamples(self) -> tuple[Assumption, ...]:
+        """The first counterexample for each code and subject in the unverified rows."""
+        first: dict[object, Assumption] = {}
+        for row in self.rows:
+            for item in row.counterexamples:
+                first.setdefault((item.code, subjects_of(item)), item)
+        return tuple(first.values())
+
+    @property
     def is_refused(self) -> bool:
         """Whether every combination of values was rejected, so that no prediction was made."""
         return bool(self.rows) and all(row.refusal for row in self.rows)
@@ -81,14 +92,17 @@ def text(
     widths = [max(map(len, column)) for column in zip(head, *body, strict=True)]
     lines.append(_line(head, widths))
     painter = Painter(on=colour)
-    marks_rows = not all(row.assumptions for row in answered.rows if not row.refusal)
-    for row, cells in zip(answered.rows, body, strict=True):
+    # Assumptions may explain a failure. A pass lists them only on request.
+    listed = [row.assumptions if all_assumptions or row.has_failure else () for row in answered.rows]
+    marks_rows = not all(found for row, found in zip(answered.rows, listed, strict=True) if not row.refusal)
+    for row, cells, found in zip(answered.rows, body, listed, strict=True):
         bad = [False] * len(row.setting) + _bad(row, len(columns))
-        mark = f"{_GAP}*" if marks_rows and row.assumptions else ""
+        mark = f"{_GAP}*" if marks_rows and found else ""
         lines.append(_line(cells, widths, bad, painter) + mark)
+    assumptions = tuple(dict.fromkeys(chain.from_iterable(listed)))
     rows = "the rows marked *" if marks_rows else "these results"
-    heading = f"{rows} depend on {counted(answered.assumptions)}:"
-    below = block(answered.assumptions, show_all=all_assumptions, heading=heading)
+    below = counterexample_lines(answered.counterexamples)
+    below += block(assumptions, show_all=all_assumptions, heading=f"{rows} depend on {counted(assumptions)}:")
     lines += wrap_lines((f"  {line}" for line in below), width)
     return "\n".join(lines)
 
@@ -134,6 +148,7 @@ def _table_data(table: ResultTable) -> dict[str, Any]:
                 "refusal": row.refusal or None,
                 "outcomes": [_cell_data(cell) for cell in row.cells],
                 "assumptions": [assumption.as_data() for assumption in row.assumptions],
+                "counterexamples": [assumption.as_data() for assumption in row.counterexamples],
             }
             for row in table.rows
         ],
@@ -143,7 +158,7 @@ def _table_data(table: ResultTable) -> dict[str, Any]:
 def _cell_data(cell: Cell) -> dict[str, Any]:
     first = cell.first_wrong
     return {
-        "status": cell.status.value,
+        "status": cell.state,
         "figure": cell.figure,
         "expected": cell.expected,
         "got": cell.got,
@@ -167,7 +182,7 @@ def _short(cell: str) -> str:
 
 
 def _bad(row: Row, columns: int) -> list[bool]:
-    return [True] * columns if row.refusal else [cell.status is not Status.PASSED for cell in row.cells]
+    return [True] * columns if row.refusal else [cell.state != Status.PASSED.value for cell in row.cells]
 
 
 def _line(

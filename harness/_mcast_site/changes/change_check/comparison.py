@@ -6,15 +6,17 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
+from itertools import islice
 
 from _mcast.analysis.verdicts.model import FencingState, NodeFencing
 from _mcast.assumptions import Assumption
-from _mcast.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles
 from _mcast.engine.batch.coordinator import Batch
-from _mcast.engine.runner.sensitivity import Sensitivity
+from _mcast.engine.runner.sensitivity import Sensitivity, vendor_defaults
 from _mcast.errors import HarnessError
 from _mcast.plan.build import build
 from _mcast.plan.types.model import Plan
+from _mcast.review.alternatives import AlternativeSearch, Evaluation, Profiles
+from _mcast.review.other_defaults import plausible_defaults
 from _mcast.scenario.loader import LoadedVariant
 from _mcast_site.emit.network import commands_for_changes
 from _mcast_site.emit.rollout import igmpv3_commands, short_response_commands
@@ -141,12 +143,15 @@ class NetworkComparison:
     def sensitivity(self, limit: int, campaign: Batch, cluster: Mapping[str, object] | None) -> Sensitivity:
         """Repeat the comparison for at most ``limit`` combinations of other vendor defaults.
 
-        ``cluster`` must be the value with which ``compare`` was called.
+        Without a limit, only plausible single values are tried. ``cluster`` must be the value with which
+        ``compare`` was called.
         """
         can_fence = cluster is not None
         baseline = self._evaluation(can_fence=can_fence)
-        if not (limit and baseline.assumptions):
+        if not baseline.assumptions:
             return Sensitivity()
+        if not limit:
+            return Sensitivity(decisive=tuple(islice(self._find_counterexamples(campaign), 1)))
 
         def evaluate(profiles: Profiles) -> Evaluation:
             network = replace(
@@ -160,6 +165,32 @@ class NetworkComparison:
         custom = one_hour_scenario(self.network.today.draft).profiles
         custom |= one_hour_scenario(self.network.planned.draft).profiles
         return AlternativeSearch(baseline, evaluate, custom, campaign).run(limit, "the result")
+
+    def _find_counterexamples(self, campaign: Batch) -> Iterator[Assumption]:
+        """Yield each plausible vendor default with which a harmless change would cause a regression."""
+        if self.worse:
+            return
+        network = self.network
+        custom = one_hour_scenario(network.planned.draft).profiles
+        for difference in self.differences:
+            restarted = difference.planned.restarted
+            plan = _plan(network.planned, restarted)
+            for assumption in vendor_defaults(difference.planned.defaults):
+                for other in plausible_defaults(assumption, custom, plan):
+                    with suppress(HarnessError):  # The configuration may contradict this value.
+                        if self._has_regression({other.key: other.profile}, restarted, campaign):
+                            yield other.counterexample("the change causes a regression")
+
+    def _has_regression(self, profiles: Profiles, restarted: str, campaign: Batch) -> bool:
+        network = self.network
+        (planned,) = _simulate([_Run(replace(network.planned, profiles=profiles), restarted)], campaign)
+        if not planned.losses:
+            return False
+        is_existing = any(switch.name == restarted for switch in network.today.draft.switches)
+        old = _Run(replace(network.today, profiles=profiles), restarted if is_existing else "")
+        (today,) = _simulate([old], campaign)
+        # A value with which the running site would lose multicast is not the real one.
+        return (bool(restarted) or not today.losses) and bool(_regressions(network, today, planned))
 
     def deciding_default(self, campaign: Batch) -> Assumption | None:
         """Return an unverified vendor default whose alternative avoids the regression, or None."""

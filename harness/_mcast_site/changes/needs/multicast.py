@@ -24,7 +24,6 @@ from _mcast.analysis.verdicts.defaults.switch_activity import replay
 from _mcast.analysis.verdicts.paths import egress_ports
 from _mcast.assumptions import Assumption
 from _mcast.config.cluster import ClusterConfig
-from _mcast.engine.batch.alternatives import named_profiles
 from _mcast.engine.runner.predict import Prediction, predict
 from _mcast.engine.runner.sensitivity import unknown_of, vendor_defaults
 from _mcast.errors import ScenarioError
@@ -35,6 +34,7 @@ from _mcast.plan.resolve.device_names import domain_name
 from _mcast.plan.types.devices import FirewallCommand
 from _mcast.plan.types.expected import ExpectQueries, Origin
 from _mcast.plan.types.model import Plan
+from _mcast.review.other_defaults import named_profiles
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.profiles import Profile
 from _mcast.scenario.profiles.alternatives import alternatives, format_value, with_values

@@ -23,12 +23,12 @@ from _mcast.cli.shared.results import most_severe
 from _mcast.cli.shared.selection import check_backend, variants
 from _mcast.cli.shared.value_types import Duration, PlatformChoice
 from _mcast.engine.batch.coordinator import Batch
-from _mcast.engine.batch.repetitions import repetition_assumptions
 from _mcast.engine.runner.sensitivity import alternatives_limit
 from _mcast.errors import ExitCode
 from _mcast.output import check_output_folder
 from _mcast.plan.types.model import Plan
 from _mcast.reporting.text.assumptions import block, counted
+from _mcast.review.repetitions import repetition_assumptions
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.terminal import fit_terminal, terminal_width, wrap_lines
 from _mcast.text import count

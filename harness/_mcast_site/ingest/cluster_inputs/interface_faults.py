@@ -41,7 +41,9 @@ def tag_differences(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> I
                 f"{uplink.interface} uses VLAN {uplink.vlan}, but another node uses VLAN {usual} for the "
                 "same subnet; add the switch configurations to simulate this"
             )
-            yield AssumptionCode.NODE_FAULT.assumption(file=uplink.host.coverage.source, reason=reason)
+            yield AssumptionCode.NODE_FAULT.assumption(
+                file=uplink.host.coverage.source, reason=reason, node=uplink.host.device.host
+            )
 
 
 def missing_addresses(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> Iterator[Assumption]:
@@ -56,7 +58,9 @@ def missing_addresses(cluster: ClusterConfig, hosts: Sequence[Configuration]) ->
             address = parse_ipv4(text)
             if address is not None and str(address) not in configured:
                 reason = f"no interface of {node.name} has {address}, its address on corosync link {link}"
-                yield AssumptionCode.NODE_FAULT.assumption(file=host.coverage.source, reason=reason)
+                yield AssumptionCode.NODE_FAULT.assumption(
+                    file=host.coverage.source, reason=reason, node=node.name
+                )
 
 
 def _tagged_uplinks(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> list[Uplink]:

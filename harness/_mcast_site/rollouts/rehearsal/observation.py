@@ -13,7 +13,7 @@ from _mcast.analysis.verdicts.fencing import assess_cluster, severity
 from _mcast.analysis.verdicts.model import FencingState, NodeFencing
 from _mcast.analysis.verdicts.redundancy import DownLink, describe_down_links, down_links, without_device_vote
 from _mcast.config.cluster import Transport
-from _mcast.engine.runner.review.clusters import clusters_of
+from _mcast.review.clusters import clusters_of
 from _mcast.text import join_names
 from _mcast_site.changes.needs.assessment import Assessment, NeedResult, Pair
 from _mcast_site.changes.needs.catalogue import QUORUM, QUORUM_DEVICE

@@ -16,8 +16,8 @@ from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.outages import STALL_S
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.predict import Prediction
-from _mcast.engine.runner.review.clusters import clusters_of
 from _mcast.plan.types.model import ExpectCluster, Plan
+from _mcast.review.clusters import clusters_of
 
 _DETECTION_TOKENS = 2.2
 """The time that corosync needs to drop a silent node, as a multiple of the token timeout."""

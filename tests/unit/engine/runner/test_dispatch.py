@@ -10,10 +10,10 @@ import pytest
 
 from _mcast.analysis.observations.model import Arrived
 from _mcast.analysis.verdicts.judge import Status
-from _mcast.engine.runner.dispatch import Runs, observe
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import LabError
 from _mcast.plan.types.model import Plan
+from _mcast.review.runs import Runs, observe
 
 MakePlan = Callable[..., Plan]
 LAB, COMPUTED = "fake", "fake-virtual"

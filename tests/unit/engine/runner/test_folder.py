@@ -10,10 +10,10 @@ from _mcast.engine.runner.folder import claim, name_of
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import run_plan
-from _mcast.engine.runner.stored_runs import folders as run_folders
-from _mcast.engine.runner.stored_runs import load
 from _mcast.errors import HostError
 from _mcast.plan.types.model import Plan
+from _mcast.review.stored_runs import folders as run_folders
+from _mcast.review.stored_runs import load
 
 
 def test_folder_name_contains_scenario_variant_backend_and_seed(make_plan: Callable[..., Plan]) -> None:

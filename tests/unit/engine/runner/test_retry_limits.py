@@ -15,13 +15,14 @@ from _mcast.analysis.observations.model import HostDisturbance, Record, ToolCras
 from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.judge import Status
-from _mcast.engine.runner import backends, stored_runs
+from _mcast.engine.runner import backends
 from _mcast.engine.runner import pool as pool_module
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import ExitCode, LabError
 from _mcast.plan.build import build_all
+from _mcast.review import stored_runs
 from multicast_harness import run_scenario
 from support.fakes.fake_lab import FakeBackend
 

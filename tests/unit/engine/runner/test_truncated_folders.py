@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from _mcast.cli import execute
-from _mcast.engine.runner import stored_runs
 from _mcast.errors import ExitCode, ScenarioError
+from _mcast.review import stored_runs
 
 SCENARIO = """\
 scenario: the run continues after its last expectation

@@ -7,7 +7,7 @@ from _mcast.scenario import profiles
 from _mcast.scenario.profiles.alternatives import alternatives, format_value
 from _mcast.scenario.profiles.descriptions import describe_value
 from _mcast.scenario.profiles.loader import QUERIER, SETTINGS
-from _mcast.verdict.acceptance import Acceptance
+from _mcast.verdict.acceptance import narrowest_entries, unaccepted
 
 
 @pytest.mark.parametrize("setting", [*SETTINGS, *(f"querier_defaults.{name}" for name in QUERIER)])
@@ -66,4 +66,4 @@ def test_accept_entry_applies_to_the_former_and_the_current_wording():
         profile="juniper-ex",
         setting="flood_until",
     )
-    assert Acceptance.narrowest(Assumption.from_data(former), "reviewed").accepts(current)
+    assert not unaccepted([current], narrowest_entries([Assumption.from_data(former)], "reviewed"))

@@ -124,7 +124,9 @@ class ClusterRaces:
             return
         reason = f'{_REASONS[subject]}; confirm the result with "tool: system"'
         file = str(self._history.plan.file)
-        yield AssumptionCode.BUILT_IN_PROGRAM.assumption(file=file, reason=reason, subject=subject)
+        yield AssumptionCode.BUILT_IN_PROGRAM.assumption(
+            file=file, reason=reason, traffic=self._cluster.name, subject=subject
+        )
 
     def _was_whole(self) -> bool:
         return any(len(members) == len(self._cluster.hosts) for _, members in self._rings[0])

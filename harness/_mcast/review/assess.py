@@ -1,0 +1,69 @@
+"""The entry points of the review. ``Outcome.exit_code`` then withholds a pass that has a counterexample."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
+from _mcast.engine.runner.findings import Review
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.sensitivity import alternatives_limit
+from _mcast.scenario.loader import LoadedVariant
+from .checks import with_review
+from .conclusion import conclude
+from .coverage import find_untested_recoveries
+from .other_runs import with_failing_run
+from .variations import Variations
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Audit:
+    """The checks that a user can add to the review, with ``--strict`` and ``--alternatives``."""
+
+    strict: bool = False
+    alternatives: int | None = None
+    uses_cache: bool = True
+
+    @property
+    def is_requested(self) -> bool:
+        """Whether the audit can change an outcome."""
+        return self.strict or bool(self.alternatives)
+
+    def apply(self, outcome: Outcome, on_result: Callable[[], None] | None = None) -> Outcome:
+        """Audit an outcome, and call ``on_result`` after each prediction. Raises KeyboardInterrupt."""
+        if not self.is_requested:
+            return outcome
+        from _mcast.engine.batch.cache import Cache  # noqa: PLC0415  the default review needs none of these
+        from _mcast.engine.batch.coordinator import Batch  # noqa: PLC0415
+        from .alternatives import with_alternatives  # noqa: PLC0415
+        from .repetitions import with_repetitions  # noqa: PLC0415
+
+        batch = Batch(cache=Cache() if self.uses_cache else None, on_result=on_result)
+        limit = alternatives_limit(self.alternatives, strict=self.strict)
+        outcome = with_alternatives(outcome, limit, batch, strict=self.strict)
+        return replace(with_repetitions(outcome, batch), strict=True) if self.strict else outcome
+
+
+NO_AUDIT = Audit()
+
+
+def assess(
+    outcome: Outcome, records: Sequence[Record], variant: LoadedVariant | None, audit: Audit = NO_AUDIT
+) -> Outcome:
+    """Return the final outcome of a run of ``variant``, and store its review in the run folder, if any.
+
+    Raises KeyboardInterrupt during an audit. An interrupted review is reported in the outcome.
+    """
+    return audit.apply(conclude(with_review(outcome, records, variant)))
+
+
+def assess_so_far(outcome: Outcome, history: History, variations: Variations | None) -> Outcome:
+    """Like ``assess``, but for one met expectation of a test that continues. Raises KeyboardInterrupt.
+
+    The test can still check the later steps and harms. ``variations`` is None if the model cannot replay it.
+    """
+    doubts = (*outcome.plan.doubtful_warnings, *find_untested_recoveries(history))
+    outcome = replace(outcome, review=Review(doubts=doubts))
+    return outcome if variations is None else with_failing_run(outcome, history, variations)

@@ -1,0 +1,59 @@
+"""Search the model for another run of a scenario that contradicts its pass."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import chain
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.runner.backends import MODEL
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.engine.runner.sensitivity import is_predictable
+from _mcast.verdict.acceptance import subjects_of, unaccepted
+from _mcast.verdict.counterexamples import as_counterexample
+from .other_defaults import find_failing_defaults
+from .other_seeds import find_failing_seeds
+from .variations import Variations, without_command
+
+
+def with_failing_run(outcome: Outcome, history: History, variations: Variations) -> Outcome:
+    """Add the first counterexample that another default or seed provides. Raises KeyboardInterrupt.
+
+    Nothing is tried if the pass is already withheld, or if the model cannot reproduce it.
+    """
+    if outcome.counterexamples or outcome.review.refutes_fix or not is_predictable(outcome):
+        return outcome
+    predicted = outcome
+    if outcome.backend != MODEL or outcome.other is not None:
+        prediction = predict_or_interrupt(outcome.plan)
+        if prediction.outcome.status is not Status.PASSED:
+            return outcome  # the lab is the better evidence
+        predicted, history = prediction.outcome, History(prediction.records, outcome.plan)
+    findings = chain(
+        find_failing_defaults(outcome, history, variations),
+        _find_failing_ports(outcome, variations),
+        find_failing_seeds(predicted, history),
+    )
+    found: dict[object, Assumption] = {}
+    for finding in findings:
+        shown = finding if variations.planner is None else without_command(finding)
+        found.setdefault((finding.code, subjects_of(finding)), shown)
+        if unaccepted((finding,), outcome.plan.accepted):
+            break
+    return replace(outcome, review=replace(outcome.review, doubts=(*outcome.review.doubts, *found.values())))
+
+
+def _find_failing_ports(outcome: Outcome, variations: Variations) -> Iterator[Assumption]:
+    """Yield a counterexample for each VXLAN without a port that fails with the default port of Linux."""
+    for item in outcome.plan.assumptions:
+        if item.code is AssumptionCode.VXLAN_PORT:
+            from _mcast.plan.vxlan_assumptions import LINUX_PORT  # noqa: PLC0415  most plans have no VXLAN
+
+            path = ("network", "vxlans", item.parameter("vxlan"), "port")
+            if command := variations.failing_command({path: str(LINUX_PORT)}):
+                failing = replace(item, reason=f"{item.reason}; with port {LINUX_PORT}, the scenario fails")
+                yield as_counterexample(failing, reversed_by=f"port: {LINUX_PORT}", reproduce=command)

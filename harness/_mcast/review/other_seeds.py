@@ -1,0 +1,88 @@
+"""Find a seed with which the model fails a scenario that has passed."""
+
+from __future__ import annotations
+
+import math
+import shlex
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import pairwise
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Igmp
+from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.analysis.verdicts.races.report_times import delayed_updates
+from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.engine.runner.reseeding import MAX_SEEDS
+from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.traffic_changes import checked_traffic
+from _mcast.plan.types.model import Plan
+from _mcast.scenario.model import VariantRole
+from _mcast.verdict.counterexamples import as_counterexample
+from .continuation import queriers_of
+
+_MIN_SEEDS = 3
+_MAX_EVENTS = 20_000
+"""The simulated events after which no further seed is tried. Unlike CPU time, they do not vary."""
+_RANDOM_REGIMES = frozenset({"lossy-link", "short-outage"})
+"""The subjects of ``built-in-program`` in which chance decides whether a cluster loses its token."""
+
+
+def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumption]:
+    """Yield a counterexample for each failure of a prediction with another seed. Raises KeyboardInterrupt."""
+    if not _may_depend_on_seed(predicted, history):
+        return
+    plan, events = predicted.plan, 0
+    for count, seed in enumerate(range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS)):
+        if events > _MAX_EVENTS and count >= _MIN_SEEDS:
+            return
+        prediction = predict_or_interrupt(replace(plan, seed=seed))
+        events += prediction.events
+        for passed, verdict in zip(predicted.verdicts, prediction.outcome.verdicts, strict=False):
+            if verdict.status is Status.FAILED:
+                yield _report(plan, seed, passed, verdict)
+
+
+def _report(plan: Plan, seed: int, passed: Verdict, failed: Verdict) -> Assumption:
+    where = failed.expectation.where
+    reason = (
+        f"this expectation passes only by chance, and the model fails it with seed {seed} ({failed.got}); "
+        "widen its bound or its time window"
+    )
+    causes = (
+        item.parameter("cause") for item in passed.assumptions if item.code is AssumptionCode.RANDOM_OUTCOME
+    )
+    finding = AssumptionCode.RANDOM_OUTCOME.assumption(
+        file=str(where.file), line=where.line, reason=reason, cause=next(causes, "repetition")
+    )
+    names = checked_traffic(replace(plan, expectations=(failed.expectation,)))
+    command = shlex.join(("mcast", "predict", f"{plan.file}::{plan.variant}", "--seed", str(seed)))
+    return as_counterexample(finding, traffic=min(names, default=""), seed=str(seed), reproduce=command)
+
+
+def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
+    """Return whether a run has drawn a random number that can matter."""
+    for item in predicted.assumptions:
+        if item.code is AssumptionCode.RANDOM_OUTCOME or item.parameter("subject") in _RANDOM_REGIMES:
+            return True
+    plan = predicted.plan
+    response_s = max((querier.max_response_s for querier in queriers_of(plan)), default=0.0)
+    if plan.role == VariantRole.FAULT or not response_s:
+        return False
+    for name, config in dict.fromkeys(snooping_configurations(plan)):
+        if not config.snooping:
+            continue
+        if any(item.update.at_s > 0 for item in delayed_updates(history, name, config.dialect)):
+            return True
+        if 0 < config.membership_interval_s < longest_query_gap_s(history, name) + 2 * response_s:
+            return True
+    return False
+
+
+def longest_query_gap_s(history: History, switch: str) -> float:
+    """Return the longest time after a general query in which a switch has seen no other general query."""
+    events = (item for item in history.switches.until(switch, math.inf) if isinstance(item, Igmp))
+    times_s = [item.at_s for item in events if item.what == "query" and not item.group]
+    return max((b - a for a, b in pairwise((*times_s, history.plan.duration_s))), default=0.0)

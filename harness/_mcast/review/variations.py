@@ -1,0 +1,85 @@
+"""Repeat a run in the model with other settings, and write the command that does the same."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import Assumption
+from _mcast.engine.runner.outcome import Outcome
+from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.errors import HarnessError
+from _mcast.plan.build import build
+from _mcast.plan.types.model import Expectation, Plan
+from _mcast.scenario import source
+from _mcast.scenario.loader import LoadedVariant, revise_variant
+
+Path = tuple[str, ...]
+"""The keys that lead to a setting in a scenario."""
+
+
+@dataclass(frozen=True, slots=True)
+class Variations:
+    """Plans the changed forms of a ``variant`` like its run, which had ``plan``.
+
+    A Python test supplies a ``planner`` that adds its steps and its expectation.
+    """
+
+    variant: LoadedVariant
+    plan: Plan
+    planner: Callable[[LoadedVariant], Plan] | None = None
+
+    def plan_like(self, changed: LoadedVariant) -> Plan:
+        """Return the plan of a changed variant, with the seed and speed of the run. Raises ScenarioError."""
+        return replace((self.planner or build)(changed), seed=self.plan.seed, speed=self.plan.speed)
+
+    def failing_line(self, settings: Mapping[Path, source.Node]) -> int | None:
+        """Return the line of an expectation that fails only with other settings. Raises KeyboardInterrupt.
+
+        Return None if there is no such expectation, or if the scenario is invalid with the settings.
+        """
+
+        def change(tree: source.Mapping) -> source.Mapping:
+            changed: source.Node = tree
+            for path, value in settings.items():
+                changed = source.put(changed, path, value)
+            assert isinstance(changed, source.Mapping)
+            return changed
+
+        try:
+            plan = self.plan_like(revise_variant(self.variant, early=lambda tree: tree, late=change))
+        except HarnessError:
+            return None
+        failed = failed_expectations(predict_or_interrupt(plan).outcome)
+        if failed and predict_or_interrupt(self.plan).outcome.status is Status.PASSED:
+            return failed[0].where.line
+        return None
+
+    def failing_command(self, settings: Mapping[Path, str]) -> str:
+        """Return the command that shows a failure with other settings, or "" if they cause none."""
+        nodes = {path: source.parse(value, self.variant.file) for path, value in settings.items()}
+        if self.failing_line(nodes) is None:
+            return ""
+        return what_if_command(self.variant, self.plan, settings)
+
+
+def failed_expectations(outcome: Outcome) -> list[Expectation]:
+    """Return the expectations that a run violates."""
+    return [verdict.expectation for verdict in outcome.verdicts if verdict.status is Status.FAILED]
+
+
+def what_if_command(variant: LoadedVariant, plan: Plan, settings: Mapping[Path, str]) -> str:
+    """Return the shell command that predicts a run with other settings."""
+    words = ["mcast", "what-if", f"{variant.file}::{variant.name}"]
+    if plan.seed != variant.scenario.seed:
+        settings = {("seed",): str(plan.seed), **settings}
+    for path, value in settings.items():
+        words += ("--vary", f"{'.'.join(path).removeprefix('network.')}={value}")
+    return shlex.join(words)
+
+
+def without_command(finding: Assumption) -> Assumption:
+    """Remove the command from a finding about a run that differs from its file, such as a Python test."""
+    return replace(finding, parameters=tuple(item for item in finding.parameters if item[0] != "reproduce"))
