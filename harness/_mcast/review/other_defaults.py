@@ -92,7 +92,7 @@ def is_plausible(plan: Plan, setting: str, value: object) -> bool:
 
 
 def find_failing_defaults(outcome: Outcome, history: History, variations: Variations) -> Iterator[Assumption]:
-    """Yield a counterexample for each default whose other value fails a passing run. Raises KeyboardInterrupt."""
+    """Yield a counterexample for each default with which a passing run can fail. Raises KeyboardInterrupt."""
     variant, plan = variations.variant, outcome.plan
     if variant.role is VariantRole.FAULT:  # its symptom is the evidence for the profile
         return
@@ -108,7 +108,7 @@ def find_failing_defaults(outcome: Outcome, history: History, variations: Variat
 
 
 def _read_defaults(outcome: Outcome, history: History) -> tuple[Assumption, ...]:
-    """Return the unverified defaults that a run has read, including a timeout that a late query has tested."""
+    """Return the unverified defaults that a run has read, and a timeout that a late query has tested."""
     plan = outcome.plan
     found = list(vendor_defaults(replace(outcome, review=Review()).assumptions))
     gaps_s = (longest_query_gap_s(history, switch.name) for switch in plan.switches)

@@ -46,7 +46,6 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
 
 
 def _report(plan: Plan, seed: int, passed: Verdict, failed: Verdict) -> Assumption:
-    where = failed.expectation.where
     reason = (
         f"this expectation passes only by chance, and the model fails it with seed {seed} ({failed.got}); "
         "widen its bound or its time window"
@@ -54,12 +53,21 @@ def _report(plan: Plan, seed: int, passed: Verdict, failed: Verdict) -> Assumpti
     causes = (
         item.parameter("cause") for item in passed.assumptions if item.code is AssumptionCode.RANDOM_OUTCOME
     )
-    finding = AssumptionCode.RANDOM_OUTCOME.assumption(
-        file=str(where.file), line=where.line, reason=reason, cause=next(causes, "repetition")
-    )
-    names = checked_traffic(replace(plan, expectations=(failed.expectation,)))
+    finding = random_outcome(plan, failed, reason, next(causes, "repetition"))
     command = shlex.join(("mcast", "predict", f"{plan.file}::{plan.variant}", "--seed", str(seed)))
-    return as_counterexample(finding, traffic=min(names, default=""), seed=str(seed), reproduce=command)
+    return as_counterexample(finding, seed=str(seed), reproduce=command)
+
+
+def random_outcome(plan: Plan, verdict: Verdict, reason: str, cause: str) -> Assumption:
+    """Return the assumption that a repetition of a run reverses a verdict."""
+    where, names = (
+        verdict.expectation.where,
+        checked_traffic(replace(plan, expectations=(verdict.expectation,))),
+    )
+    traffic = {"traffic": min(names)} if names else {}
+    return AssumptionCode.RANDOM_OUTCOME.assumption(
+        file=str(where.file), line=where.line, reason=reason, cause=cause, **traffic
+    )
 
 
 def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:

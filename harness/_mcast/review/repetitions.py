@@ -1,7 +1,8 @@
 """Repeat a prediction to find the passes that depend on random delays or on the order of simultaneous events.
 
 The rules in ``analysis.verdicts.races`` read the records of one run, so they miss a race that leaves no trace
-in that run. Repetitions find such races, but multiply the CPU time. Only strict mode therefore uses them.
+in that run. Repetitions find such races, but multiply the CPU time. The default review therefore tries other
+seeds only after a sign of a race, and only strict mode repeats every run.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.types.model import Cast, Plan
 from _mcast.plan.workloads.probe_replies import all_reply_streams
 from .late_timers import with_late_timers
+from .other_seeds import random_outcome
 
 _FAST_CLOCK = 1 - 1e-6
 """The factor for a stream's period that moves each datagram ahead of a simultaneous timer."""
@@ -54,7 +56,7 @@ def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
             problem = f"cannot be predicted {condition}"
         for index, verdict in enumerate(verdicts):
             if failures[index] and _is_undoubted_pass(verdict):
-                verdicts[index] = _with_doubt(verdict, problem)
+                verdicts[index] = _with_doubt(outcome.plan, verdict, problem)
     return _with_late_timers(replace(outcome, verdicts=tuple(verdicts)), batch)
 
 
@@ -73,7 +75,9 @@ def _with_late_timers(outcome: Outcome, batch: Batch) -> Outcome:
                     failures[index]
                     and not batch.answer(_failures_of, replace(outcome.plan, seed=seed))[index]
                 ):
-                    verdicts[index] = _with_doubt(verdicts[index], f"is not met {condition}", _BRIDGE_TIMER)
+                    verdicts[index] = _with_doubt(
+                        outcome.plan, verdicts[index], f"is not met {condition}", _BRIDGE_TIMER
+                    )
     return replace(outcome, verdicts=tuple(verdicts))
 
 
@@ -93,7 +97,7 @@ def _with_predicted_seeds(outcome: Outcome, batch: Batch) -> Outcome:
     for index, verdict in enumerate(verdicts):
         failing = [condition for condition, failures in samples.items() if failures[index]]
         if 0 < len(failing) < len(samples) and _is_undoubted_pass(verdict):
-            verdicts[index] = _with_doubt(verdict, f"is not met in the model {failing[0]}")
+            verdicts[index] = _with_doubt(plan, verdict, f"is not met in the model {failing[0]}")
     return replace(outcome, verdicts=tuple(verdicts))
 
 
@@ -137,12 +141,8 @@ def _failures_of(prediction: Prediction) -> tuple[bool, ...]:
     return tuple(verdict.status is Status.FAILED for verdict in prediction.outcome.verdicts)
 
 
-def _with_doubt(verdict: Verdict, problem: str, cause: str = "repetition") -> Verdict:
-    where = verdict.expectation.where
-    doubt = AssumptionCode.RANDOM_OUTCOME.assumption(
-        file=str(where.file),
-        line=where.line,
-        reason=f"this expectation {problem}, so a real network may not meet it",
-        cause=cause,
+def _with_doubt(plan: Plan, verdict: Verdict, problem: str, cause: str = "repetition") -> Verdict:
+    doubt = random_outcome(
+        plan, verdict, f"this expectation {problem}, so a real network may not meet it", cause
     )
     return replace(verdict, assumptions=(*verdict.assumptions, doubt))
