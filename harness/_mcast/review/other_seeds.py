@@ -15,7 +15,6 @@ from _mcast.analysis.verdicts.races.report_times import delayed_updates
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
-from _mcast.engine.runner.reseeding import MAX_SEEDS
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.traffic_changes import checked_traffic
 from _mcast.plan.types.model import Plan
@@ -23,6 +22,7 @@ from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
 
+MAX_SEEDS = 24
 _MIN_SEEDS = 3
 _MAX_EVENTS = 20_000
 """The simulated events after which no further seed is tried. Unlike CPU time, they do not vary."""

@@ -18,14 +18,13 @@ from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.backends import MODEL
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
-from _mcast.engine.runner.reseeding import MAX_SEEDS
 from _mcast.engine.runner.sensitivity import is_predictable
 from _mcast.errors import HarnessError
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.types.model import Cast, Plan
 from _mcast.plan.workloads.probe_replies import all_reply_streams
 from .late_timers import with_late_timers
-from .other_seeds import random_outcome
+from .other_seeds import MAX_SEEDS, random_outcome
 
 _FAST_CLOCK = 1 - 1e-6
 """The factor for a stream's period that moves each datagram ahead of a simultaneous timer."""

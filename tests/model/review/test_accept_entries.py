@@ -109,7 +109,7 @@ def test_parameterless_entry_of_an_earlier_release_covers_only_the_pause(tmp_pat
 
 
 @pytest.mark.slow
-def test_entry_that_quotes_a_reason_is_accepted_as_printed(tmp_path, capsys):
+def test_printed_entry_has_no_sentence_and_is_accepted(tmp_path, capsys):
     path = tmp_path / "cluster.scenario.yaml"
     text = CLUSTER.replace("transport: knet", "transport: knet, token: 1s, consensus: 1s").partition(
         "accept"
@@ -117,7 +117,7 @@ def test_entry_that_quotes_a_reason_is_accepted_as_printed(tmp_path, capsys):
     path.write_text(text)
     assert predict_strictly(path) == ExitCode.UNVERIFIED
     (entry,) = (line.strip() for line in capsys.readouterr().out.splitlines() if "- {code" in line)
-    assert "reason" in yaml.safe_load(entry)[0]["parameters"]
+    assert yaml.safe_load(entry)[0].keys() <= {"code", "subject", "why"}
     path.write_text(f"{text}accept:\n  {entry.replace('REASON', 'reviewed')}\n")
     assert predict_strictly(path) == ExitCode.PASSED
 

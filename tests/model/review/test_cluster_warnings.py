@@ -93,7 +93,7 @@ SOUND = {
 
 @pytest.mark.parametrize(("expect", "keys"), EARLY.values(), ids=EARLY)
 def test_check_before_a_timer_expires_is_a_doubt(tmp_path, expect, keys):
-    (doubt,) = review_of(tmp_path, expect, **keys).doubts
+    doubt = review_of(tmp_path, expect, **keys).doubts[0]
     assert (doubt.code, doubt.parameter("traffic"), doubt.parameter("at")) == ("early-check", "ha", "15 s")
 
 

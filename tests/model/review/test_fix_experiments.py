@@ -24,6 +24,10 @@ UNPROVED = (ExitCode.PASSED, ["unproved-fix"])
 UNEVALUATED = (ExitCode.PASSED, ["unevaluated-control"])
 
 
+def withheld_by(codes):
+    return ExitCode.UNVERIFIED if codes else ExitCode.PASSED, codes
+
+
 def review(folder, fixed, faults, **base):
     """Return the exit code of a fix without strict mode, and the doubts that would withhold a strict pass."""
     path = write_scenario(folder, **base, variants={**faults, "fixed": fixed})
@@ -38,9 +42,9 @@ def test_named_fault_is_the_only_control(tmp_path):
 
 
 @pytest.mark.parametrize("link", [{"role": "fix"}, {"fixes": "pulled", "timeline": None}])
-def test_useless_change_that_omits_the_step_of_the_fault_is_unproved(tmp_path, link):
+def test_useless_change_that_omits_the_step_of_the_fault_fails(tmp_path, link):
     fixed = {**link, "network": {"switches": {"sw1": {"querier": True}}}, "expect": [LATER]}
-    assert review(tmp_path, fixed, {"pulled": PULLED}, **HEALTHY) == UNPROVED
+    assert review(tmp_path, fixed, {"pulled": PULLED}, **HEALTHY) == REFUTED
 
 
 def test_change_that_repairs_an_omitted_fault_is_proved(tmp_path):
@@ -66,7 +70,9 @@ def test_change_that_cannot_be_combined_with_the_fault_is_unproved(tmp_path):
     assert review(tmp_path, fixed, {"moved": moved}, network=QUERIER, duration="30s") == UNPROVED
 
 
-@pytest.mark.parametrize(("change", "result"), [(USELESS, REFUTED), ({}, UNPROVED)])
+@pytest.mark.parametrize(
+    ("change", "result"), [(USELESS, REFUTED), ({}, (ExitCode.UNVERIFIED, ["unproved-fix"]))]
+)
 def test_unrelated_fault_does_not_prove_a_useless_fix(tmp_path, change, result):
     fixed = fix({**DELIVERS, "until": "120s"}, network=change)
     exit_code, codes = result
@@ -196,7 +202,10 @@ def test_fix_that_repairs_only_one_of_two_receivers_must_check_the_other(tmp_pat
         "expect": [{**DELIVERS, "to": "n2"}, *checks],
         **change,
     }
-    assert review(tmp_path, fixed, {"both": both}, **SMALL_MTU) == (ExitCode.PASSED, codes)
+    assert review(tmp_path, fixed, {"both": both}, **SMALL_MTU) == (
+        ExitCode.UNVERIFIED if "remaining-symptom" in codes else ExitCode.PASSED,
+        codes,
+    )
 
 
 @pytest.mark.parametrize(("change", "codes"), [({}, ["expiry-after-end"]), (QUERIER, [])])
@@ -204,7 +213,7 @@ def test_until_does_not_hide_that_a_fix_only_postpones_the_expiry(tmp_path, chan
     steps = [{"at": "200s", "restart_node": node} for node in ("n1", "n2", "n3")]
     window = {**DELIVERS, "from": "210s", "until": "390s"}
     fixed = {"fixes": "broken", "network": change, "timeline": steps, "expect": [window]}
-    assert review(tmp_path, fixed, {"broken": FAULT}, duration="400s") == (ExitCode.PASSED, codes)
+    assert review(tmp_path, fixed, {"broken": FAULT}, duration="400s") == withheld_by(codes)
 
 
 @pytest.mark.parametrize(("ring", "codes"), [({}, ["split-brain"]), ({"ring": "split"}, [])])
@@ -213,7 +222,7 @@ def test_quorum_in_two_rings_must_be_stated(tmp_path, ring, codes):
     pulled = {**PULLED, "expect": [{"cluster": "ha", "at": "29s", "quorate": "none"}]}
     quorate = {"cluster": "ha", "at": "29s", "quorate": "all", **ring}
     fixed = {"fixes": "pulled", "traffic": {"ha": {"two_node": True}}, "expect": [quorate]}
-    assert review(tmp_path, fixed, {"pulled": pulled}, **base) == (ExitCode.PASSED, codes)
+    assert review(tmp_path, fixed, {"pulled": pulled}, **base) == withheld_by(codes)
 
 
 def test_fix_that_a_search_has_found_needs_no_further_control(tmp_path):
@@ -236,7 +245,10 @@ def test_fix_that_a_search_has_found_needs_no_further_control(tmp_path):
 )
 def test_fix_that_reduces_the_checked_traffic_is_doubted(tmp_path, link, change, codes):
     fixed = {**link, **change, "expect": [DELIVERS]}
-    assert review(tmp_path, fixed, {"starved": STARVED}, **SMALL_MTU) == (ExitCode.PASSED, codes)
+    assert review(tmp_path, fixed, {"starved": STARVED}, **SMALL_MTU) == (
+        ExitCode.UNVERIFIED if "remaining-symptom" in codes else ExitCode.PASSED,
+        codes,
+    )
 
 
 @pytest.mark.parametrize(
@@ -251,7 +263,7 @@ def test_fix_must_name_the_rule_that_it_removes(tmp_path, rules, codes):
         "network": {"nodes": {"n3": {"firewall": {"iptables": rules}}}},
         "expect": [DELIVERS],
     }
-    assert review(tmp_path, fixed, {"closed": closed}, **HEALTHY) == (ExitCode.PASSED, codes)
+    assert review(tmp_path, fixed, {"closed": closed}, **HEALTHY) == withheld_by(codes)
 
 
 def test_fix_that_keeps_fewer_senders_is_doubted(tmp_path):
@@ -261,8 +273,7 @@ def test_fix_that_keeps_fewer_senders_is_doubted(tmp_path):
         "traffic": {"totem": {"senders": "n1"}},
         "expect": [DELIVERS],
     }
-    path = write_scenario(tmp_path, **HEALTHY, variants={"pulled": PULLED, "fixed": fixed})
-    assert [doubt.code for doubt in predict(f"{path}::fixed").outcome.review.doubts] == ["unproved-fix"]
+    assert review(tmp_path, fixed, {"pulled": PULLED}, **HEALTHY) == REFUTED
     fixed["timeline"] = [{"at": "11s", "link_up": "n3"}]
     fixed["expect"] = [LATER]
     assert review(tmp_path, fixed, {"pulled": PULLED}, **HEALTHY) == (ExitCode.PASSED, ["reduced-traffic"])

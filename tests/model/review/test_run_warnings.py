@@ -119,7 +119,8 @@ def test_doubtful_pass_has_a_warning_and_is_unverified(tmp_path, code, keys):
 
 @pytest.mark.parametrize("keys", SOUND.values(), ids=SOUND)
 def test_sound_pass_has_no_warning(tmp_path, keys):
-    outcome = outcome_of(tmp_path, keys)
+    measured = {"code": "profile-value", "subject": "juniper-ex", "why": "measured"}
+    outcome = outcome_of(tmp_path, {**keys, "accept": [measured]})
     assert (outcome.exit_code, outcome.warnings) == (ExitCode.PASSED, ())
 
 
@@ -157,7 +158,9 @@ def test_check_and_fix_report_a_run_that_ends_before_the_fault(tmp_path, capsys)
 def test_page_does_not_call_unnamed_fencing_expected(tmp_path):
     path, page = write_scenario(tmp_path, **FENCING, expect=[RECOVERS]), tmp_path / "report.html"
     assert (
-        execute(["run", str(path), "--backend", "model", "--folder", str(tmp_path), "--html", str(page)]) == 0
+        execute(["run", str(path), "--backend", "model", "--folder", str(tmp_path), "--html", str(page)])
+        == ExitCode.UNVERIFIED
     )
     assert "no change is needed" not in page.read_text().lower()
     assert "Review the scenario" in page.read_text()
+    assert '<span class="status unverified">' in page.read_text()

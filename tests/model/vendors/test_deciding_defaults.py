@@ -168,7 +168,7 @@ def test_snooping_passes_with_a_querier_but_not_without(
     name: str, reversing: list[str], tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     healthy = _write_scenario(tmp_path, name, "snooping: on, querier: {address: 10.77.0.250}", DELIVERED)
-    assert execute(["predict", "--json", healthy]) == ExitCode.PASSED
+    assert execute(["predict", "--alternatives", "200", "--json", healthy]) == ExitCode.PASSED
     assert json.loads(capsys.readouterr().out)["assumptions"] == []
     code = execute(["predict", "--strict", "--json", healthy])
     assert code == (ExitCode.UNVERIFIED if reversing else ExitCode.PASSED)

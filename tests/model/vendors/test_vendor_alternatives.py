@@ -221,7 +221,9 @@ def test_lab_run_with_a_declared_quirk_is_unchanged(file: Path) -> None:
 def test_stored_run_keeps_the_result_only_for_its_own_expectations(
     file: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    _, result = _run(capsys, "predict", f"{file}::querier", "--folder", tmp_path / "runs")
+    _, result = _run(
+        capsys, "predict", f"{file}::querier", "--alternatives", 200, "--folder", tmp_path / "runs"
+    )
     folder = Path(result["folder"])
     _, judged = _run(capsys, "judge", folder)
     assert (judged["assumptions"], judged["remarks"]) == ([], result["remarks"])
@@ -237,7 +239,9 @@ def test_stored_run_keeps_the_result_only_for_its_own_expectations(
 def test_fix_states_the_alternative_that_would_make_it_unnecessary(
     file: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    _, result = _run(capsys, "fix", f"{file}::no-querier", "--as", "querier", "--no-lab")
+    _, result = _run(
+        capsys, "fix", f"{file}::no-querier", "--as", "querier", "--no-lab", "--alternatives", 200
+    )
     assert all("passes without a fix" in item["reason"] for item in result["assumptions"])
     assert result["assumptions"]
     assert result["remarks"][-1].startswith("the verdict with the fix holds for all alternatives")

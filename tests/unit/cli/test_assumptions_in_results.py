@@ -75,16 +75,15 @@ def test_a_failure_outranks_an_unverified_result(mcast):
     assert "2 unverified, 1 failed" in result.err
 
 
-def test_passes_only_count_their_assumptions(mcast):
+def test_passes_neither_list_nor_count_their_assumptions(mcast):
     out = mcast("predict", HEALTHY, f"{FILE}::flooding").out
     assert LINE not in out
-    assert out.splitlines()[-1].startswith("2 of 2 passes depend on assumptions")
+    assert "assumption" not in out
 
 
-def test_quiet_mode_counts_or_lists_assumptions_on_stderr(mcast):
-    counted, listed = mcast("predict", HEALTHY, "-q"), mcast("predict", HEALTHY, "-q", "--all")
-    assert counted.out == listed.out == ""
-    assert "--all" in counted.err
+def test_quiet_mode_lists_assumptions_on_stderr_only_on_request(mcast):
+    silent, listed = mcast("predict", HEALTHY, "-q"), mcast("predict", HEALTHY, "-q", "--all")
+    assert silent.out == silent.err == listed.out == ""
     assert LINE in listed.err
 
 
@@ -94,7 +93,7 @@ def test_quiet_mode_counts_or_lists_assumptions_on_stderr(mcast):
         ("predict", BROKEN),
         ("check", FILE),
         ("fix", "--no-lab", BROKEN),
-        ("what-if", HEALTHY, "--vary", "seed=1,2"),
+        ("what-if", BROKEN, "--vary", "seed=1,2"),
     ],
     ids=lambda command: command[0],
 )
@@ -134,7 +133,7 @@ def test_what_if_marks_the_affected_rows_also_from_the_cache(mcast):
     assert "juniper-ex is assumed to" in mcast("what-if", BROKEN, *vary, "--format", "csv").err
 
 
-@pytest.mark.parametrize("selection", [(HEALTHY,), (BROKEN, HEALTHY), (FILE,)], ids=["run", "pair", "grid"])
+@pytest.mark.parametrize("selection", [(BROKEN,), (BROKEN, HEALTHY), (FILE,)], ids=["run", "pair", "grid"])
 def test_html_reports_escape_and_mask_assumptions(mcast, selection):
     mcast("run", *selection, "--backend", "model", "--folder", "runs", "--html", "run.html")
     assert "ip access-group &lt;ZEBRA&gt; in" in Path("run.html").read_text(encoding="utf-8")

@@ -146,13 +146,10 @@ def _print(found: list[table.ResultTable], form: str, *, all_assumptions: bool) 
     match form:
         case "csv":
             click.echo(table.as_csv(found), nl=False)
-            for answered in found:
-                listed = {answered.name: answered.assumptions} if all_assumptions else {}
-                for line in (
-                    *counterexample_lines(answered.counterexamples),
-                    *overview(listed, show_all=True),
-                ):
-                    click.echo(line, err=True)
+            listed = {item.name: item.listed_assumptions(show_all=all_assumptions) for item in found}
+            withheld = counterexample_lines(finding for item in found for finding in item.counterexamples)
+            for line in (*withheld, *overview(listed, show_all=all_assumptions)):
+                click.echo(line, err=True)
         case "json":
             click.echo(json.dumps(table.as_data(found), indent=2))
         case _:

@@ -9,7 +9,6 @@ import csv
 import io
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import chain
 from typing import Any
 
 from _mcast.analysis.verdicts.model import Status
@@ -53,10 +52,10 @@ class ResultTable:
         """
         return next((row.expectations for row in self.rows if not row.refusal), ())
 
-    @property
-    def assumptions(self) -> tuple[Assumption, ...]:
-        """The assumptions of all rows in the what-if table, without duplicates."""
-        return tuple(dict.fromkeys(assumption for row in self.rows for assumption in row.assumptions))
+    def listed_assumptions(self, *, show_all: bool) -> tuple[Assumption, ...]:
+        """Return the assumptions that may explain the failed rows, or those of all rows."""
+        rows = (row for row in self.rows if show_all or row.has_failure)
+        return tuple(dict.fromkeys(assumption for row in rows for assumption in row.assumptions))
 
     @property
     def counterexamples(self) -> tuple[Assumption, ...]:
@@ -92,14 +91,13 @@ def text(
     widths = [max(map(len, column)) for column in zip(head, *body, strict=True)]
     lines.append(_line(head, widths))
     painter = Painter(on=colour)
-    # Assumptions may explain a failure. A pass lists them only on request.
-    listed = [row.assumptions if all_assumptions or row.has_failure else () for row in answered.rows]
-    marks_rows = not all(found for row, found in zip(answered.rows, listed, strict=True) if not row.refusal)
-    for row, cells, found in zip(answered.rows, body, listed, strict=True):
+    assumptions = answered.listed_assumptions(show_all=all_assumptions)
+    marked = [bool(row.assumptions) and (all_assumptions or row.has_failure) for row in answered.rows]
+    marks_rows = sum(marked) < sum(not row.refusal for row in answered.rows)
+    for row, cells, is_marked in zip(answered.rows, body, marked, strict=True):
         bad = [False] * len(row.setting) + _bad(row, len(columns))
-        mark = f"{_GAP}*" if marks_rows and found else ""
+        mark = f"{_GAP}*" if marks_rows and is_marked else ""
         lines.append(_line(cells, widths, bad, painter) + mark)
-    assumptions = tuple(dict.fromkeys(chain.from_iterable(listed)))
     rows = "the rows marked *" if marks_rows else "these results"
     below = counterexample_lines(answered.counterexamples)
     below += block(assumptions, show_all=all_assumptions, heading=f"{rows} depend on {counted(assumptions)}:")

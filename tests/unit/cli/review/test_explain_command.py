@@ -24,7 +24,7 @@ traffic:
 expect:
   - {deliver: totem, until: 100s, result: all}
 variants:
-  as-shipped: {}
+  as-shipped: {role: fault}
   querier-on: {network: {switches: {sw1: {querier: on}}}}
 """
 

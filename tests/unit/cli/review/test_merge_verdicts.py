@@ -280,9 +280,8 @@ def test_assumptions_reach_every_merged_output(job, mcast, scenario, run_options
     assert merged.code is (ExitCode.UNVERIFIED if is_strict else ExitCode.PASSED)
     assert merged.err == ("2 passed, 1 unverified\n" if is_strict else "3 passed\n")
     line = "sw1.cfg:7: the line was not understood"
-    assert line in merged.out
-    assert ASSUMPTION["reason"] in page()
-    assert cases()["great[fake]"] == ["properties", *(["failure"] if is_strict else []), "system-out"]
+    assert (line in merged.out, ASSUMPTION["reason"] in page()) == (is_strict, is_strict)
+    assert cases()["great[fake]"] == ["properties", *(["failure", "system-out"] if is_strict else [])]
     assert [found.get("value") for found in ET.parse("runs/junit.xml").iter("property")] == [line]
     run = json.loads(mcast("report", "merge", "runs", "--json", *merge_options).out)["runs"][0]
     assert (run["status"], run["assumptions"]) == (status, [ASSUMPTION])

@@ -39,7 +39,7 @@ def test_text_table_numbers_expectations_and_has_row_per_setting(answered: Resul
         ["off", "0s", "failed:"],
         ["off", "400s", "refused"],
     ]
-    assert lines[8] == f"  these results depend on {len(answered.assumptions)} assumptions:"
+    assert lines[8] == f"  the rows marked * depend on {len(answered.rows[2].assumptions)} assumptions:"
 
 
 def test_failed_cells_are_coloured(answered: ResultTable) -> None:
