@@ -27,6 +27,7 @@ from _mcast import caches
 from _mcast.cli.shared import heartbeat, progress
 from _mcast.engine.common.priority import can_raise_priority
 from _mcast.engine.runner import sensitivity
+from _mcast.errors import HostError
 from support.fakes.kernel_wheel import shadow_kernel_wheel
 from support.processes.warm_python import serve
 from tests.durations import Recorder, read_stored
@@ -234,6 +235,23 @@ def _prediction_defaults(request: pytest.FixtureRequest, monkeypatch: pytest.Mon
     monkeypatch.setattr(caches, "folder", lambda name: _NO_FOLDER if name == "predictions" else folder(name))
     if "default_alternatives" not in request.fixturenames:
         monkeypatch.setattr(sensitivity, "STRICT_ALTERNATIVES", 0)
+
+
+@pytest.fixture(autouse=True)
+def _skip_without_rule_loading(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Skip a test of ``check-change`` that must load firewall rules, if this host cannot load them."""
+    changes = sys.modules.get("_mcast_site.api.changes")  # the import would slow down unrelated selections
+    if changes is None:
+        return
+    load = changes.load_in_namespace
+
+    def load_or_skip(file: object) -> object:
+        try:
+            return load(file)
+        except HostError as error:
+            pytest.skip(str(error))
+
+    monkeypatch.setattr(changes, "load_in_namespace", load_or_skip)
 
 
 @pytest.fixture

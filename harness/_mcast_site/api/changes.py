@@ -34,7 +34,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     new: FilePath | None = None,
     commands: Sequence[FilePath] | FilePath = (),
     *,
-    steps: bool = False,
+    steps: bool = True,
     rollback: Sequence[FilePath] | FilePath = (),
     vlan: int | None = None,
     accept: Sequence[str] = (),
@@ -108,9 +108,9 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     undo = [CommandFile.parse(option, "rollback") for option in as_strings(rollback)]
     tickets = command_files(old, new, commands, options)
-    if not tickets and (steps or undo):
+    if not tickets and undo:
         problem = "the change is a complete configuration; give it as commands to use this option"
-        raise ArgumentError("steps" if steps else "rollback", problem)
+        raise ArgumentError("rollback", problem)
     paths = [file.path for file in (*tickets, *undo)]
     planned = old if tickets or new is None else new
     acceptances = [parse_acceptance(text, old, planned, paths) for text in as_strings(accept)]
@@ -153,7 +153,8 @@ def check_change(  # noqa: PLR0913  one parameter for each option
             result = change_trial.try_in_replicas(result, before, after, on_progress)
         else:
             result = change_trial.suggest_lab(result, before, after)
-    result = check_loading(result, before, after, decline_to_load if lab is False else load_in_namespace)
+    load = decline_to_load if lab is False else load_in_namespace
+    result = check_loading(result, before, after, load, is_required=lab is not False and not boot)
     result = booting.revise(result, before, after, evaluate)
     report = evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
     if report.exit_code is ExitCode.PASSED:

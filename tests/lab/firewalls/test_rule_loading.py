@@ -8,6 +8,8 @@ import pytest
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.netns.hosts import rule_loader
 from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast_site.api import changes
+from _mcast_site.changes.change_check.load_check import load_in_namespace
 from _mcast_site.model.lab_rules import rewrite_for_lab
 from multicast_harness import check_change
 from support.sites import logging_rules
@@ -149,10 +151,12 @@ def test_number_of_ip_sets_is_not_limited_by_the_attempts(tmp_path, monkeypatch)
     assert check(tmp_path, IPTABLES % old, IPTABLES % f"{old}\n-A INPUT -p udp -j ACCEPT").status == "passed"
 
 
-def test_missing_tool_is_an_assumption(tmp_path, monkeypatch):
+def test_missing_tool_is_unverified_and_names_the_remedy(tmp_path, monkeypatch):
     monkeypatch.setattr(rule_loader, "find_tool", lambda _: None)
-    report = check(tmp_path, NFT % "", NFT % "udp dport 53 accept", strict=True)
-    assert (report.status, lines_not_loaded(report)) == ("unverified", [0])
+    monkeypatch.setattr(changes, "load_in_namespace", load_in_namespace)  # The suite would skip the test.
+    report = check(tmp_path, NFT % "", NFT % "udp dport 53 accept")
+    assert report.status == "unverified"
+    assert "--no-lab" in report.verdict
 
 
 def test_no_lab_is_an_assumption(tmp_path):

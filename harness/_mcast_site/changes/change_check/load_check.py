@@ -51,8 +51,13 @@ def decline_to_load(_: RuleFile) -> Sequence[LoadError]:
     raise HostError("labs are turned off", "omit --no-lab")
 
 
-def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) -> CheckResult:
-    """Load each changed rule set, and add the findings to the result of the comparison."""
+def check_loading(
+    result: CheckResult, before: Site, after: Site, load: Loader, *, is_required: bool = False
+) -> CheckResult:
+    """Load each changed rule set, and add the findings to the result of the comparison.
+
+    If loading ``is_required``, a rule set that this host cannot load is unverified instead of assumed valid.
+    """
     findings: list[_Finding] = []
     for old, new in pair_files(before.files, after.files):
         if new is None:
@@ -60,7 +65,7 @@ def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) 
         if old is None or old.digest != new.digest:
             findings += _layout_findings(old, new)
             findings += _early_interfaces(old, new, after)
-            findings += _file_findings(old, new, after, load)
+            findings += _file_findings(old, new, after, load, is_required=is_required)
         elif etc_path(new.member):
             findings += _unchanged_errors(new, after)
     return _with_findings(result, findings)
@@ -133,7 +138,9 @@ def _early_interfaces(old: InputFile | None, new: InputFile, site: Site) -> Iter
             yield doubt.out_of_scope(AssumptionCode.RULES_NOT_LOADED) if name in known else doubt
 
 
-def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
+def _file_findings(
+    old: InputFile | None, new: InputFile, site: Site, load: Loader, *, is_required: bool
+) -> Iterator[_Finding]:
     """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
     running = rule_files(old) if old is not None else []
     for planned in rule_files(new):
@@ -150,8 +157,11 @@ def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Load
             classifier = _ErrorClassifier(source=new, planned=planned, running=of_same_tool, load=load)
             yield from classifier.classify(errors, _interfaces(site))
         except HostError as error:
-            reason = f"the rules were not loaded with {planned.tool}, which may reject them: {error}"
-            yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(new.path), reason=reason)
+            reason = f"the rules were not loaded with {planned.tool}, which may reject them: {error.missing}"
+            doubt = Unverified(
+                file=str(new.path), reason=f"{reason}; fix: {error.cure}", remedy="use --no-lab"
+            )
+            yield doubt if is_required else doubt.out_of_scope(AssumptionCode.RULES_NOT_LOADED)
         except LabError as error:
             yield Unverified(
                 file=str(new.path), reason=f"loading the rules was abandoned: {quote(str(error))}"

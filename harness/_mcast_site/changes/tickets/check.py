@@ -29,7 +29,7 @@ Evaluate = Callable[[CheckResult], ChangeReport]
 _UNDONE = LineOutcome(
     TicketLineStatus.UNCERTAIN,
     "the commands before this line do not pass, and those after it override them; if the later commands "
-    'are the rollback, put "! Rollback" before them, and otherwise use --each-step',
+    'are the rollback, put "! Rollback" before them, and otherwise omit --final-state-only',
 )
 
 

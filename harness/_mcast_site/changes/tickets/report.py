@@ -62,7 +62,8 @@ class TicketReport(ChangeReport):
         sections = list(self._final_sections)
         if self.steps and self.harmful_step is not None:
             step, report = self.harmful_step, self.steps[-1]
-            details = (line for section in report.sections if section.is_failed for line in section.lines)
+            failed = [section for section in report.sections if section.is_failed and section not in sections]
+            details = (line for section in failed for line in section.lines)
             lines = (f"first harmful step: {describe_change(step)}", *(f"  {line}" for line in details))
             sections.append(ReportSection(title="Steps", lines=lines, is_failed=True, responsible=(step,)))
         elif self.steps is not None:

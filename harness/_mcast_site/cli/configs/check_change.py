@@ -53,7 +53,7 @@ Examples:
   mcast check-change running/ planned/
   mcast check-change sw1.cfg sw1-new.cfg
   mcast check-change sw1.cfg ticket.txt
-  mcast check-change running/ --commands sw1=change.txt --each-step --rollback-commands undo.txt
+  mcast check-change running/ --commands sw1=change.txt --rollback-commands undo.txt
   mcast check-change --require-healthy --flow tcp:10.0.60.5:3260 running/ planned/
   mcast check-change --boot --allow-programs running/ planned/
   mcast check-change --only-vlan 44 running/ planned/
@@ -79,7 +79,11 @@ Exit codes:
     help="Apply the commands in FILE to OLD, instead of reading NEW. Can be repeated.",
 )
 @click.option(
-    "--each-step", "--steps", "steps", is_flag=True, help="Also check the state after each command or commit."
+    "--each-step/--final-state-only",
+    "--steps",
+    "steps",
+    default=True,
+    help="Check the state after each command or commit of a ticket (the default), or only after the last.",
 )
 @click.option(
     "--rollback-commands",
@@ -113,7 +117,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     accept: Sequence[str] = (),
     *,
     commands: Sequence[str] = (),
-    steps: bool = False,
+    steps: bool = True,
     rollback: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     accept_degraded: bool = False,

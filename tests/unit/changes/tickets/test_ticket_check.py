@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from _mcast.cli import execute
 from _mcast.errors import ArgumentError, ExitCode
 from _mcast_site.cli.configs.check_change import command
 from _mcast_site.ingest.bundles import InputFileError
@@ -89,8 +90,14 @@ def test_harmless_commands_pass_with_a_note():
 def test_failure_names_the_line_of_the_ticket(running, ticket):
     report = check(running, ticket)
     assert report.exit_code is ExitCode.FAILED
-    assert places(report.responsible) == ["ticket.txt:2"]
+    assert places(check(running, ticket, steps=False).responsible) == ["ticket.txt:2"]
     assert "<version" not in json.dumps(report.as_data())
+
+
+def test_loss_of_the_final_state_is_not_repeated_for_its_step():
+    report = check(IOS, "conf t\nno vlan 44\n")
+    assert report.harmful_step.line == 2
+    assert "\n".join(report.lines(show_all=False)).count("responsible: ") == 1
 
 
 def test_uncertain_commands_are_accepted_by_their_line_in_the_ticket():
@@ -101,8 +108,9 @@ def test_uncertain_commands_are_accepted_by_their_line_in_the_ticket():
 
 def test_steps_name_the_first_harmful_command():
     ticket = "int gi1/0/2\nshut\ndesc ash2 eno1\nno shut\n"
-    assert check(IOS, ticket).exit_code is ExitCode.PASSED
-    report = check(IOS, ticket, steps=True)
+    assert check(IOS, ticket, steps=False).exit_code is ExitCode.PASSED
+    assert check(IOS, ticket, accept_loss=["Gi1/0/2"]).exit_code is ExitCode.PASSED
+    report = check(IOS, ticket)
     assert report.exit_code is ExitCode.FAILED
     assert report.verdict == "FAILED: an intermediate step is harmful: ticket.txt:2: shut"
     assert report.as_data()["steps"]["first_harmful"]["line"] == 2
@@ -110,8 +118,8 @@ def test_steps_name_the_first_harmful_command():
 
 def test_assumption_of_an_intermediate_step_is_listed_and_withholds_a_strict_pass():
     ticket = "int gi1/0/2\nspanning-tree cost 100\nno spanning-tree cost\n"
-    assert not check(IOS, ticket).result.assumptions
-    assert check(IOS, ticket, strict=True).exit_code is ExitCode.PASSED
+    assert not check(IOS, ticket, steps=False).result.assumptions
+    assert check(IOS, ticket, steps=False, strict=True).exit_code is ExitCode.PASSED
 
     report = check(IOS, ticket, steps=True)
 
@@ -181,6 +189,20 @@ def test_other_platform_is_rejected():
         check(running, "conf t\nvlan 9\n")
 
 
-def test_steps_need_commands():
+def test_rollback_needs_commands():
     with pytest.raises(ArgumentError, match="complete configuration"):
-        check(IOS, IOS, steps=True)
+        check(IOS, IOS, rollback=write("undo.txt", "no vlan 70\n"))
+
+
+@pytest.mark.parametrize(
+    ("options", "code"),
+    [
+        ((), ExitCode.FAILED),
+        (("--each-step",), ExitCode.FAILED),
+        (("--steps",), ExitCode.FAILED),
+        (("--final-state-only",), ExitCode.PASSED),
+    ],
+)
+def test_command_fails_a_ticket_that_recreates_a_vlan_in_use(options, code):
+    files = write("rack1.cfg", IOS), write("ticket.txt", "conf t\nno vlan 44\nvlan 44\n name ring\nend\n")
+    assert execute(["check-change", *files, *options]) is code

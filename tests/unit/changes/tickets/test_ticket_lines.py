@@ -207,7 +207,7 @@ def statuses(report):
 def test_every_line_has_the_expected_status(running, case):
     result, *rows = case.split("\n")
     expected, lines = zip(*(row.lstrip().split("|", 1) for row in rows), strict=True)
-    report = check("\n".join(lines) + "\n", running)
+    report = check("\n".join(lines) + "\n", running, steps=False)
     assert (statuses(report), report.status) == (list(expected), result)
 
 
