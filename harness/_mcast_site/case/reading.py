@@ -48,6 +48,7 @@ _ESSENTIAL_COMMANDS = (
 _CLUSTER_COMMANDS = ("corosync-", "pvecm", "ha-manager", "pcs", "crm", "cman_tool", "cat /etc/pve/")
 """The commands that hang if the cluster's services are blocked."""
 _SHORT_TESTS = ("short-test", "middle-of-a-run")
+_TOO_SHORT = "the test was too short to be conclusive"
 _ANY_TEXT = "warnings and errors in the text"
 _NO_STATUS = "the input does not show whether the cluster works"
 _NO_DELIVERY = "the input does not show whether the application receives its flow"
@@ -206,7 +207,7 @@ def require_health(reading: Reading) -> Reading:
     step = _ASK_VRRP_STATUS if traffic.vrrp and not traffic.has_cluster else _ASK_STATUS
     subject, reason = "cluster", _NO_STATUS
     if is_short:
-        step, reason = reading.assessment.next_step or step, "the test was too short to be conclusive"
+        step, reason = reading.assessment.next_step or step, _TOO_SHORT
     elif traffic.flows:
         subject, reason = "flow", _NO_DELIVERY
         step = NextStep(
@@ -238,14 +239,18 @@ def is_only_configuration(material: Material) -> bool:
 
 
 def qualify_excerpt(reading: Reading) -> Reading:
-    """Call input inconclusive if it has nothing to check, or is a configuration, log or status without proof.
+    """Mark a result as unverified if the input is inconclusive.
 
-    The exit code does not change, because ``mcast read`` reports only on the input that it was given.
+    That applies to a short test, to input with nothing to check, and to a configuration, log or status that
+    does not prove health. Other input can pass, because ``mcast read`` reports only on what it was given.
     """
     has_state = any(isinstance(fact, NodeLog | ClusterSeen | ClusterLink) for fact in reading.facts)
     sections = (section for file in reading.material.readings for section in file.sections)
     is_static = all(section.is_configuration or section.name == "keepalived.conf" for section in sections)
     has_nothing_to_check = reading.checked == (_ANY_TEXT,)
+    if reading.exit_code is ExitCode.PASSED and any(cause.key in _SHORT_TESTS for cause in reading.causes):
+        doubt = AssumptionCode.UNEXPLAINED_STATE.assumption(file="multicast", reason=_TOO_SHORT)
+        return replace(reading, unexplained=(doubt,))
     strict = require_health(reading)
     if (
         strict is reading
@@ -253,8 +258,7 @@ def qualify_excerpt(reading: Reading) -> Reading:
         or not (has_state or is_static or has_nothing_to_check)
     ):
         return reading
-    sentence = f"inconclusive: {strict.unexplained[0].reason}"
-    return replace(reading, verdict=sentence, assessment=strict.assessment)
+    return replace(strict, verdict=f"inconclusive: {strict.unexplained[0].reason}")
 
 
 def _degraded_state(facts: FactIndex) -> Assumption | None:

@@ -169,10 +169,10 @@ def _add_probe_options(parser: argparse.ArgumentParser) -> None:
         metavar="DURATION",
         nargs="?",
         type=_probe_duration,
-        const=30,
+        const=600,
         default=0,
         help="add an omping run between the --ssh nodes, or else between the nodes in corosync.conf, which "
-        "must all run it at once; this sends packets (default: 30s; use 10m to detect a missing querier)",
+        "must all run it at once; this sends packets (default: 10m, which detects a missing querier)",
     )
 
 

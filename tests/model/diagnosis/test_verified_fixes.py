@@ -120,9 +120,9 @@ def test_advice_uses_a_fix_only_for_the_fault_that_it_names(write, fixed_fault, 
         (("failed", "passed"), True, ExitCode.PASSED),
         (("passed", "passed"), False, ExitCode.UNVERIFIED),
         (("failed", "failed"), False, ExitCode.UNVERIFIED),
-        (("inconclusive", "passed"), False, ExitCode.PASSED),
-        (("failed", "inconclusive"), False, ExitCode.PASSED),
-        (("not run: no bridge", "passed"), False, ExitCode.PASSED),
+        (("inconclusive", "passed"), False, ExitCode.UNVERIFIED),
+        (("failed", "inconclusive"), False, ExitCode.UNVERIFIED),
+        (("not run: no bridge", "passed"), False, ExitCode.UNVERIFIED),
     ],
 )
 def test_lab_verifies_only_a_failure_followed_by_a_pass(write, monkeypatch, capsys, runs, is_verified, code):
@@ -130,7 +130,9 @@ def test_lab_verifies_only_a_failure_followed_by_a_pass(write, monkeypatch, caps
     monkeypatch.setattr(fixing, "_run_before_and_after", lambda *_: proof)
     path = write(FORGETS)
     assert execute(["fix", f"{path}::fault", "--as", "fix"]) is code
-    assert ("so the fix is not verified" not in capsys.readouterr().out) is is_verified
+    out = capsys.readouterr().out
+    assert ("so the fix is not verified" not in out) is is_verified
+    assert ("--no-lab" in out) is (proof.verification == "inconclusive")
     result = replace(mcast.verify_fix(find_fix(path, "fault", expect="fix")), assumptions=())
     assert result.as_data()["verified"] is is_verified
     assert (result.exit_code(strict=True) is ExitCode.PASSED) is is_verified

@@ -12,9 +12,11 @@ from _mcast.cli import execute
 from _mcast.errors import ExitCode
 from _mcast_site.cli.configs.importing import command as import_command
 from _mcast_site.collect.archive import Collection, write_archive
+from _mcast_site.collect.arguments import parse_arguments
 from _mcast_site.collect.items import Item, request
 from _mcast_site.collect.ssh import Connection, SshOptions
 from _mcast_site.collect.switches import SWITCHES
+from _mcast_site.facts.patterns import EXPIRY_RANGE_S
 
 
 def fake_ssh(script):
@@ -119,3 +121,7 @@ def test_every_switch_platform_of_the_importer_has_commands(capsys):
     assert set(SWITCHES) == {name for name in option.type.choices if not name.startswith(hosts)}
     assert execute(["collect", "--switch", "huawei"]) is ExitCode.PASSED
     assert "    display igmp-snooping querier vlan VLAN\n" in capsys.readouterr().out
+
+
+def test_default_omping_run_outlasts_the_membership_timeouts():
+    assert parse_arguments(["--omping"]).omping_s > max(EXPIRY_RANGE_S)

@@ -85,6 +85,6 @@ def test_input_without_a_cluster_is_unverified_and_gets_no_advice_about_corosync
 def test_read_does_not_call_input_without_anything_to_check_fault_free(tmp_path, capsys):
     (tmp_path / "hosts").write_text("127.0.0.1 localhost\n10.0.0.1 web1\n")
 
-    assert execute(["read", str(tmp_path / "hosts"), "--json"]) is ExitCode.PASSED
+    assert execute(["read", str(tmp_path / "hosts"), "--json"]) is ExitCode.UNVERIFIED
 
     assert '"verdict": "inconclusive' in capsys.readouterr().out

@@ -268,7 +268,7 @@ def test_time_limit_of_the_model_prevents_an_all_clear(diagnose):
 @pytest.mark.parametrize("text", [omping(10, 10), log((0, IDLE)), log((0, MASTER))])
 def test_short_input_gets_the_next_command(diagnose, tmp_path, capsys, text):
     assert diagnose(text).exit_code is ExitCode.UNVERIFIED
-    execute(["read", "--json", str(tmp_path / "input0.txt")])
+    assert execute(["read", "--json", str(tmp_path / "input0.txt")]) is ExitCode.UNVERIFIED
     result = json.loads(capsys.readouterr().out)
     assert result["verdict"].startswith("inconclusive")
     assert result["next_step"]["command"]

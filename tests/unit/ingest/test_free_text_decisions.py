@@ -89,7 +89,7 @@ def test_port_that_is_excluded_from_cluster_path_by_name_is_listed():
 
 def test_configuration_alone_is_inconclusive(tmp_path, capsys):
     (tmp_path / "corosync.conf").write_text(COROSYNC)
-    assert execute(["read", "--json", str(tmp_path / "corosync.conf")]) is ExitCode.PASSED
+    assert execute(["read", "--json", str(tmp_path / "corosync.conf")]) is ExitCode.UNVERIFIED
     result = json.loads(capsys.readouterr().out)
     assert result["verdict"].startswith("inconclusive")
     assert "corosync-quorumtool" in result["next_step"]["command"]

@@ -37,7 +37,7 @@ from _mcast_site.api.site_options import parse_site_options
 from _mcast_site.emit import data
 from _mcast_site.emit.text import wrap_instructions
 from _mcast_site.search.fix.candidates import CandidateChange, Risk
-from _mcast_site.search.fix.result import FixResult
+from _mcast_site.search.fix.result import FixResult, LabProof
 from _mcast_site.search.fix.search import Fix, SearchResult
 from ..shared.site_options import site_options
 from ..shared.write_fix_option import print_next_step, write_fix_folder, write_fix_option
@@ -68,13 +68,14 @@ Examples:
   mcast fix customer.scenario.yaml
   mcast fix sw1.cfg sw2.cfg pve1.interfaces corosync.conf
   mcast fix running/ --write-fix planned
-  mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
+  mcast fix bundled:scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
   mcast fix customer.scenario.yaml --backend virtual      verify on a host that does not allow namespaces
 
-The exit code is 0 if a fix was found or none is needed, and 1 if no set of these changes fixes the network.
-Each conclusion lists the assumptions that it depends on. With --strict, any such assumption changes exit code
-0 to 7. The exit code is always 7 if the input shows a fault but the network works in the model, or if the
-lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
+The exit code is 0 if a fix was verified or none is needed, and 1 if no set of these changes fixes the
+network. It is 7 if the input shows a fault but the network works in the model, or if the fix is not verified,
+for example because the lab cannot start. With --no-lab, the model's verification is sufficient. The exit code
+is 5 if --write-fix is given but no fix can be written. Each conclusion lists the assumptions that it depends
+on. With --strict, any such assumption changes exit code 0 to 7.
 """
 
 
@@ -157,9 +158,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         _print_result(result, other, time.monotonic() - began_s, output)
         if not no_lab and (proof := _verify(result, backend).proof) is not None:
             proof = replace(proof, assumptions=_displayed(proof.assumptions))
-            is_open = not proof.error and proof.verification is not Verification.VERIFIED
-            remark = ", so the fix is not verified" if is_open else ""
-            output.conclusion(f"in a lab: {proof}{remark}", proof.assumptions)
+            output.conclusion(_describe_proof(proof), proof.assumptions)
             result = replace(result, proof=proof)
         if fix_folder is None and result.change is not None and result.change.inputs:
             output.sentences((f"next: {result.change.describe()}",))
@@ -217,6 +216,15 @@ def _print_result(result: FixResult, other: str | None, took_s: float, output: _
     output.lines(_candidate_lines(result.found))
     output.sentences(_rejected_lines(result.found))
     output.lines(wrap_instructions(result.instructions, terminal_width()))
+
+
+def _describe_proof(proof: LabProof) -> str:
+    text = f"in a lab: {proof}"
+    if not proof.error and proof.verification is not Verification.VERIFIED:
+        text += ", so the fix is not verified"
+    if proof.verification is Verification.INCONCLUSIVE:
+        text += "; to rely on the model alone, use --no-lab"
+    return text
 
 
 def _displayed(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:

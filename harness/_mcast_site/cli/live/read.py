@@ -53,7 +53,8 @@ read standard input. Folders, archives, support reports and pcap captures are re
 mcast collect, mcast diagnose gives a fuller answer.
 
 The exit code is 0 if no fault was found in the areas listed as checked, 1 if a cause matches, and 4 if
-nothing was recognised. It is 7 (unverified) if no cause matches but some lines are unexplained.
+nothing was recognised. It is 7 (unverified) if no cause matches but some lines are unexplained, or if the
+input is inconclusive, such as a test that was too short.
 
 \b
 Examples:
@@ -228,7 +229,7 @@ def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
         yield from _labelled("", kind.tells)
     yield from _labelled("fix", kind.remedy)
     if kind.catalogue:
-        yield f"   lab     mcast run scenarios/{kind.catalogue}.scenario.yaml"
+        yield f"   lab     mcast run bundled:scenarios/{kind.catalogue}.scenario.yaml"
 
 
 def _where(evidence: CauseEvidence) -> str:

@@ -101,18 +101,16 @@ class FixResult:
     def exit_code(self, *, strict: bool) -> ExitCode:
         """Return the exit code of ``mcast fix``.
 
-        The result is unverified if the model does not reproduce a fault in the input, or if the lab refutes
-        the fix. In strict mode, it is also unverified if the fix is not verified for any other reason.
+        The result is unverified if the model does not reproduce a fault in the input, or if the model or a
+        requested lab does not verify the fix. In strict mode, any open assumption also makes it unverified.
         """
         failures = ["no fix was found"] if self.found is not None and not self.found.fixes else []
         doubts: list[object] = []
         if self._misses_fault:
             doubts.append("the model does not reproduce the fault")
-        if self.proof is not None and self.proof.verification.is_refuted:
-            doubts.append(self.proof.verification)
         if strict:
             doubts += unaccepted(self.all_assumptions, self.plan.accepted)
-        if strict and self.found is not None:
+        if self.found is not None:
             doubts += self._unconfirmed
         return decide(failures, doubts).exit_code
 

@@ -135,11 +135,12 @@ UNVERIFIED = {
 
 
 @pytest.mark.parametrize("name", HEALTHY)
-def test_healthy_output_passes_and_names_what_was_checked(run, name):
+def test_healthy_output_has_no_fault_and_names_what_was_checked(run, name):
     code, data = run(HEALTHY[name])
-    assert (code, data["unexplained"]) == (ExitCode.PASSED, [])
     # These logs end before the node returns, and a configuration alone does not show a working cluster.
     is_partial = "shutdown" in name or name == "spare port shut down"
+    assert code is (ExitCode.UNVERIFIED if is_partial else ExitCode.PASSED)
+    assert [entry["code"] for entry in data["unexplained"]] == ["unexplained-state"] * is_partial
     assert data["verdict"].startswith("inconclusive" if is_partial else "no fault found")
     assert data["checked"]
 
