@@ -1,4 +1,4 @@
-"""Skips an example whose programs are not installed, or fails it under ``--harness-require``."""
+"""Fails an example whose programs are not installed, or skips it under ``--harness-allow-skips``."""
 
 import os
 import shutil

@@ -42,7 +42,7 @@ def spin(parent: int) -> None:
 def run_once(examples: list[str], date: str) -> dict[str, bytes]:
     """Run the tests of the given examples, and return the records of each test."""
     with tempfile.TemporaryDirectory() as folder:
-        options = ("--quiet", "--harness-backend=virtual", "--harness-require", f"--harness-folder={folder}")
+        options = ("--quiet", "--harness-backend=virtual", f"--harness-folder={folder}")
         session = subprocess.run(
             [sys.executable, "-m", "pytest", *options, *(str(EXAMPLES / name) for name in examples)],
             env=os.environ | {"MCAST_DATE": date},

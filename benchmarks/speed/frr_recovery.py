@@ -37,7 +37,7 @@ TIMEOUT_S = 600
 
 def build_virtual_command(stream: str, folder: str) -> list[str]:
     """Return the command that runs the example's test."""
-    options = ["--quiet", "--capture=no", "--harness-require", f"--harness-folder={folder}"]
+    options = ["--quiet", "--capture=no", f"--harness-folder={folder}"]
     return [sys.executable, "-m", "pytest", *options, f"{TEST}[{stream}]"]
 
 

@@ -112,7 +112,12 @@ def test_unsupported_host_skips_test(pytester: pytest.Pytester, scenario: Scenar
     scenario("a", "good")
 
     result = pytester.runpytest_inprocess(
-        "--harness-backend", "fake-virtual", "--harness-compare", "fake-hostless", "-rs"
+        "--harness-backend",
+        "fake-virtual",
+        "--harness-compare",
+        "fake-hostless",
+        "-rs",
+        "--harness-allow-skips",
     )
 
     result.assert_outcomes(skipped=1)

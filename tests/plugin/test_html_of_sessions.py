@@ -22,7 +22,7 @@ def session(pytester, mixed):
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-n", "2")])
 def test_page_lists_executed_scenarios(session, pytester, options):
-    done = session(*options)
+    done = session("--harness-allow-skips", *options)
     done.assert_outcomes(passed=1, failed=1, skipped=1)
     done.stdout.fnmatch_lines(["report: *all.html"])
     page = pytester.path.joinpath("all.html").read_text(encoding="utf-8")

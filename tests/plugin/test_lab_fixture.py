@@ -110,7 +110,31 @@ def test_unexpected_exit_fails_the_test_once_even_if_it_was_caught(project):
 
 
 @pytest.mark.slow
-def test_the_model_backend_skips_the_tests(project):
-    result = project.runpytest("--harness-backend=model", "-k", "seeds", "-rs")
-    result.assert_outcomes(skipped=2)
+def test_the_model_backend_fails_the_tests(project):
+    result = project.runpytest("--harness-backend=model", "-k", "seeds")
+    result.assert_outcomes(errors=2)
     assert "the model backend cannot run programs; fix: " in result.stdout.str()
+
+
+EXIT_BEFORE_SUBTEST = """
+import time
+import pytest
+
+@pytest.mark.mcast_lab("two.scenario.yaml")
+def test_crash(mcast_lab, subtests):
+    app = mcast_lab.nodes["n1"].start("sh", "-c", "exit 3")
+    while app.returncode is None:
+        time.sleep(0.01)
+    with subtests.test("an unrelated defect"):
+        pytest.xfail("not implemented")
+"""
+
+
+@pytest.mark.lab
+@pytest.mark.usefixtures("real_time_labs")
+@pytest.mark.skipif(pytest.version_tuple < (9,), reason="pytest has no subtests; fix: install pytest 9")
+def test_expected_failure_of_a_subtest_does_not_excuse_an_exit(project):
+    (project.path / "sub/test_own.py").write_text(EXIT_BEFORE_SUBTEST)
+    result = project.runpytest("--harness-backend=netns")
+    assert result.ret == pytest.ExitCode.TESTS_FAILED
+    assert "sh on n1 exited unexpectedly" in result.stdout.str()

@@ -34,11 +34,11 @@ def project(pytester):
     return pytester
 
 
-def test_scenario_without_the_mapping_is_skipped_unless_required(project):
-    result = project.runpytest("-rs")
+def test_scenario_without_the_mapping_fails_unless_skips_are_allowed(project):
+    result = project.runpytest("-rs", "--harness-allow-skips")
     result.assert_outcomes(skipped=2)
     result.stdout.fnmatch_lines(["*requires a real switch as sw1; fix: *--harness-real-switch*"])
-    project.runpytest("--harness-require").assert_outcomes(failed=2)
+    project.runpytest().assert_outcomes(failed=2)
 
 
 def test_variants_for_different_configurations_cannot_run_together(project):

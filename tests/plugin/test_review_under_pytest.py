@@ -18,13 +18,12 @@ MODEL = ("--harness-backend", "model", "-W", "error")
 def test_summary_lists_warnings_and_a_selected_fix_gets_its_control(pytester, options):
     write_scenario(pytester.path, variants={"broken": FAULT, "fixed": fix(duration="20s")})
     write_scenario(pytester.path, "short.scenario.yaml", expect=[DELIVERS])
-    write_scenario(pytester.path, "forgotten.yaml", expect=[DELIVERS])
     write_scenario(pytester.path, "for-a-fixture.yaml")
     pytester.makefile(".yaml", unrelated="network: {}\nexpect: []")
     result = pytester.runpytest(*MODEL, "-m", "not fault", "-v", *options)
     result.assert_outcomes(passed=1, failed=1, warnings=0)
     result.stdout.fnmatch_lines(
-        ["*PASSED (11 s simulated)*", "*= scenario warnings =*", "forgotten.yaml: *", "short.scenario.yaml:*"]
+        ["*PASSED (11 s simulated)*", "*= scenario warnings =*", "short.scenario.yaml:*"]
     )
     result.stdout.no_re_match_line(".*(for-a-fixture|unrelated)")
 
@@ -54,9 +53,19 @@ def test_pytest_run_and_the_report_page_show_the_change_of_a_fix(pytester, capsy
     assert html.unescape(page.read_text()).count(change) == 1
 
 
-def test_misnamed_file_is_reported_if_nothing_else_is_collected(pytester):
+@pytest.mark.parametrize("neighbour", ["", "test_other.py", "site.scenario.yaml"])
+def test_misnamed_file_is_a_collection_error(pytester, neighbour):
     write_scenario(pytester.path, "forgotten.yml", expect=[DELIVERS])
-    pytester.runpytest(*MODEL).stdout.fnmatch_lines(["forgotten.yml: *"])
+    if neighbour.endswith(".py"):
+        pytester.makepyfile(test_other="def test_other(): pass")
+    elif neighbour:
+        write_scenario(pytester.path, neighbour, expect=[STOPS])
+    result = pytester.runpytest(*MODEL)
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines(["forgotten.yml: *.scenario.yaml*"])
+    if neighbour:
+        pytester.runpytest(*MODEL, neighbour).assert_outcomes(passed=1)
+        pytester.runpytest(*MODEL, "--ignore=forgotten.yml").assert_outcomes(passed=1)
 
 
 def test_copy_in_a_run_folder_is_not_reported(pytester):

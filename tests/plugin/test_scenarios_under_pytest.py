@@ -256,16 +256,18 @@ def test_reports_point_at_the_line_of_the_variant(pytester: pytest.Pytester, sce
     assert [lines[place or 0].strip() for place in places] == ["good:", "lost:"]
 
 
-def test_unsupported_host_skips_with_hint_or_fails_if_required(
+def test_unsupported_host_fails_with_hint_unless_skips_are_allowed(
     pytester: pytest.Pytester, scenario: Scenario
 ) -> None:
     scenario("a", "good")
 
-    result = pytester.runpytest_inprocess("--harness-backend", "fake-hostless", "-rs")
+    result = pytester.runpytest_inprocess(
+        "--harness-backend", "fake-hostless", "-rs", "--harness-allow-skips"
+    )
     result.assert_outcomes(skipped=1)
     result.stdout.fnmatch_lines(["*network namespaces are missing; fix: run as root*"])
 
-    result = pytester.runpytest_inprocess("--harness-backend", "fake-hostless", "--harness-require")
+    result = pytester.runpytest_inprocess("--harness-backend", "fake-hostless")
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["*network namespaces are missing; fix: run as root*"])
 
@@ -364,7 +366,7 @@ def test_junit_report_includes_replay_information(pytester: pytest.Pytester, sce
 def test_each_backend_gets_a_separate_item(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "good")
 
-    run(pytester, "--harness-backend", "fake-hostless").assert_outcomes(passed=1, skipped=1)
+    run(pytester, "--harness-backend", "fake-hostless").assert_outcomes(passed=1, failed=1)
 
 
 def test_an_unknown_backend_is_a_usage_error(pytester: pytest.Pytester, scenario: Scenario) -> None:

@@ -63,7 +63,7 @@ def test_three_shards_run_everything_once(session, pytester, options, capsys):
     assert (len(ran), set(ran)) == (5, ALL)
     capsys.readouterr()
     assert cli.execute(["report", "merge", str(pytester.path / "runs")]) is ExitCode.FAILED
-    assert capsys.readouterr().err == "2 passed, 2 failed, 1 skipped\n"
+    assert capsys.readouterr().err == "2 passed, 3 failed\n"
     of_each = [case for file in pytester.path.glob("of-*.xml") for case in cases(file)]
     assert cases(pytester.path / "runs" / "junit.xml") == sorted(of_each)
 
@@ -145,11 +145,11 @@ def merge(pytester, capsys):
 
 
 def test_skips_are_not_passes(session, merge):
-    session("--harness-shard", "1/1", "-k", "toolless")
-    assert merge() == (ExitCode.NOTHING, "1 skipped", ["skipped"])
-    session("--harness-shard", "1/1", "-k", "toolless or fine")
-    assert merge() == (ExitCode.PASSED, "1 passed, 1 skipped", ["skipped"])
-    assert merge("--strict")[0] is ExitCode.UNVERIFIED
+    session("--harness-allow-skips", "--harness-shard", "1/1", "-k", "toolless")
+    assert merge("--allow-skips") == (ExitCode.NOTHING, "1 skipped", ["skipped"])
+    session("--harness-allow-skips", "--harness-shard", "1/1", "-k", "toolless or fine")
+    assert merge("--allow-skips") == (ExitCode.PASSED, "1 passed, 1 skipped", ["skipped"])
+    assert merge() == (ExitCode.UNVERIFIED, "1 passed, 1 skipped", ["skipped"])
 
 
 MARK = "def pytest_itemcollected(item):\n    item.add_marker(pytest.mark.{})\n"
@@ -159,8 +159,8 @@ RAISE = "def pytest_runtest_{}(item):\n    raise OSError('broken')\n"
 @pytest.mark.parametrize(
     ("hook", "variant", "expected"),
     [
-        (MARK.format("skip"), "fine", (ExitCode.NOTHING, "1 skipped", ["skipped"])),
-        (MARK.format("xfail(run=False)"), "fine", (ExitCode.NOTHING, "1 skipped", ["skipped"])),
+        (MARK.format("skip"), "fine", (ExitCode.UNVERIFIED, "1 skipped", ["skipped"])),
+        (MARK.format("xfail(run=False)"), "fine", (ExitCode.UNVERIFIED, "1 skipped", ["skipped"])),
         (MARK.format("xfail"), "lost", (ExitCode.PASSED, "1 xfailed", ["skipped"])),
         (MARK.format("xfail(strict=True)"), "fine", (ExitCode.FAILED, "1 failed", ["failure"])),
         (RAISE.format("setup"), "fine", (ExitCode.FAILED, "1 failed", ["error"])),

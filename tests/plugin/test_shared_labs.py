@@ -63,6 +63,7 @@ TESTED_SEPARATELY = {
     "--harness-strict",
     "--harness-assumptions",
     "--harness-require",
+    "--harness-allow-skips",
     "--harness-html",
     "--harness-shard",
     "--harness-durations",
@@ -92,6 +93,7 @@ def test_every_option_is_classified_here_and_in_the_manual(pytestconfig):
     options = {
         f"--{name.replace('_', '-')}" for name in vars(pytestconfig.option) if name.startswith("harness_")
     }
+    options.add("--harness-allow-skips")  # it shares the destination of --harness-require
     assert options == {*APPLIED, *REJECTED, *TESTED_SEPARATELY, *ALWAYS_MET}
     page = (Path(__file__).parents[2] / "docs/reference/programs.md").read_text()
     rows = re.findall(r"^\| (`--harness[^|]+)\|", page.partition("## pytest's options")[2], re.MULTILINE)
@@ -130,10 +132,10 @@ def test_block():
     pytester.runpytest(NETNS, "--harness-strict").assert_outcomes(passed=1, failed=3)
 
 
-def test_lab_that_this_host_cannot_run_is_skipped_unless_required(project):
+def test_lab_that_this_host_cannot_run_fails_unless_skips_are_allowed(project):
     pytester = project(BOTH_KINDS + "def test_later(lab): pass")
-    pytester.runpytest("--harness-backend=model").assert_outcomes(skipped=3)
-    pytester.runpytest("--harness-backend=model", "--harness-require").assert_outcomes(errors=3)
+    pytester.runpytest("--harness-backend=model", "--harness-allow-skips").assert_outcomes(skipped=3)
+    pytester.runpytest("--harness-backend=model").assert_outcomes(errors=3)
 
 
 def test_html_and_shard_records_include_both_kinds_of_lab(project):

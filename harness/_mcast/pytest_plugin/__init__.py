@@ -3,7 +3,7 @@
 The labs run concurrently, and start before pytest reaches the corresponding test items.
 
 The plugin is loaded into every pytest run in its environment, so at first it imports only pytest. Everything
-else is imported when a scenario file or a test with the fixture is collected. Other tests, and
+else is imported when a YAML file or a test with the fixture is collected. Other tests, and
 ``*.scenario.yaml`` files that belong to other tools, are not affected.
 """
 
@@ -19,6 +19,7 @@ import pytest
 
 from ..scenario.file_names import SUFFIXES, YAML_SUFFIXES
 from ..testing.lab_hooks import LAB_HOOKS, Opener
+from .root_directory import check_option_values
 from .shared import (
     ASSUMPTIONS,
     BACKEND_SETTING,
@@ -53,8 +54,6 @@ MARKERS = (
 )
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
-_OTHER_YAML_KEY: pytest.StashKey[set[Path]] = pytest.StashKey()
-"""Config stash key for the YAML files in the selected folders that are not named like scenarios."""
 _UNCOLLECTED_KEY: pytest.StashKey[set[str]] = pytest.StashKey()
 """Config stash key for the warnings about files that were not collected, including those of xdist workers."""
 _WORKER_WARNINGS = "harness_uncollected"
@@ -120,7 +119,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--harness-require",
         action="store_true",
-        help="fail scenarios that this host cannot run, instead of skipping them",
+        default=True,
+        help="fail the scenarios and labs that this host cannot run (default)",
+    )
+    group.addoption(
+        "--harness-allow-skips",
+        action="store_false",
+        dest="harness_require",
+        help="skip the scenarios and labs that this host cannot run, instead of failing them",
     )
     group.addoption(
         "--harness-strict", action="store_true", help="fail a scenario that passes but depends on assumptions"
@@ -179,6 +185,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     """Register the markers and optional plugins, and reject unknown backends."""
+    if not _is_worker(config):
+        check_option_values(config)
     for marker in MARKERS:
         config.addinivalue_line("markers", marker)
     wanted = selected_backends(config)
@@ -248,13 +256,13 @@ def _check_captures(ports: list[str], wanted: list[str]) -> None:
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
-    """Return a collector for a file if it is a multicast-harness scenario file. Otherwise, return None."""
+    """Return a collector for a file if it is a multicast-harness scenario. Otherwise, return None."""
     if not file_path.name.endswith(SUFFIXES):
-        # pytest also offers the neighbours of a file that is named on the command line.
-        paths = (file_path, *file_path.parents) if file_path.suffix.lower() in YAML_SUFFIXES else ()
-        if any(map(parent.session.isinitpath, paths)):
-            parent.config.stash.setdefault(_OTHER_YAML_KEY, set()).add(file_path)
-        return None
+        if file_path.suffix.lower() not in YAML_SUFFIXES:
+            return None
+        from .misnamed_files import collect_misnamed  # noqa: PLC0415  needed only for YAML files
+
+        return collect_misnamed(file_path, parent)
     from ..engine.long_lived import long_lived_objects  # noqa: PLC0415
     from ..scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
 
@@ -381,6 +389,10 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Attach the assumptions of a scenario, or the reason for its skip, to its pytest report."""
     report = yield
+    if hasattr(report, "wasxfail") and call.excinfo is not None:
+        from .host_errors import reject_expected_failure  # noqa: PLC0415  needed only for such tests
+
+        reject_expected_failure(item, report, call.excinfo.value)
     if report.skipped and isinstance(report.longrepr, tuple) and _uses_harness(item):
         setattr(report, SKIP_REASON, report.longrepr[2].removeprefix("Skipped: "))
     outcome = getattr(item, "outcome", None) if START_KEY in item.stash else None
@@ -443,17 +455,15 @@ def pytest_terminal_summary(
 
 
 def _describe_uncollected(session: pytest.Session) -> Iterator[str]:
-    """Yield warnings about files that look like scenarios, unless the session only runs unrelated tests."""
+    """Yield a warning about other tools' scenario files, unless the session only runs unrelated tests."""
     stash = session.config.stash
-    foreign, other_yaml = stash.get(LEFT_OUT_KEY, {}), stash.get(_OTHER_YAML_KEY, set())
-    if not (foreign or other_yaml) or (RUNNER_KEY not in stash and session.testscollected):
+    foreign = stash.get(LEFT_OUT_KEY, {})
+    if not foreign or (RUNNER_KEY not in stash and session.testscollected):
         return
     from ..engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
-    from ..scenario.ownership import describe_misnamed_files, describe_skipped_files  # noqa: PLC0415
+    from ..scenario.ownership import describe_skipped_files  # noqa: PLC0415
 
-    if foreign:
-        yield describe_skipped_files(map(relative_path, foreign))
-    yield from describe_misnamed_files(map(relative_path, other_yaml))
+    yield describe_skipped_files(map(relative_path, foreign))
 
 
 def _uses_harness(item: pytest.Item) -> bool:

@@ -97,17 +97,25 @@ class OpenLabs:
             listed = "\n".join((*map(str, assumptions), *accept_hint(assumptions)))
             pytest.fail(f"the test passed but depends on assumptions:\n{listed}", pytrace=False)
 
+    @pytest.hookimpl(specname="pytest_runtest_makereport")
+    def pytest_skip_unavailable_lab(self, item: pytest.Item, call: pytest.CallInfo[None]) -> None:
+        """Replace the error of ``open_lab`` with a permitted skip.
+
+        A wrapper would run before pytest has stored the exception of a unittest method in ``call``.
+        """
+        error = None if call.excinfo is None else call.excinfo.value
+        if isinstance(error, HostError) and error in self._unavailable and may_skip(item.config, error):
+            call.excinfo = _as_skip(error)
+
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(
         self, item: pytest.Item, call: pytest.CallInfo[None]
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         """Attach the assumptions to a test's report, and the state of the labs if the test has failed."""
-        error = None if call.excinfo is None else call.excinfo.value
-        if isinstance(error, HostError) and error in self._unavailable and may_skip(item.config, error):
-            call.excinfo = _as_skip(error)
         report = yield
-        if report.skipped and error in self._unavailable:
-            setattr(report, SKIP_REASON, str(error))
+        error = None if call.excinfo is None else call.excinfo.value
+        if report.skipped and error is not None and error.__cause__ in self._unavailable:
+            setattr(report, SKIP_REASON, str(error.__cause__))
         used = self._used_by(item)
         if call.when == "teardown":
             self._finish_test()
@@ -118,7 +126,8 @@ class OpenLabs:
         if used and not controls_lab(item):
             lab, replay = used[-1].lab, _replay(item, used[-1])
             attach(item, lab.folder, replay=replay, is_shared=used[-1].may_be_shared)
-        if error is not None and not isinstance(error, pytest.skip.Exception):
+        is_subtest = IS_CALLED_KEY in item.stash  # the test continues, and can still pass
+        if error is not None and not isinstance(error, pytest.skip.Exception) and not is_subtest:
             for followed in used:  # avoid a second failure in the teardown; the report lists the exits
                 followed.lab._session.dismiss_failures()
         if report.failed:
@@ -231,6 +240,6 @@ def _open_assumptions(labs: list[_FollowedLab]) -> tuple[Assumption, ...]:
 
 def _as_skip(error: HostError) -> pytest.ExceptionInfo[BaseException]:
     try:
-        pytest.skip(str(error))
+        raise pytest.skip.Exception(str(error)) from error
     except pytest.skip.Exception:
         return pytest.ExceptionInfo.from_current()

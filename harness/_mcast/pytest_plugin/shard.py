@@ -15,7 +15,7 @@ import pytest
 
 from ..engine.runner.outcome import Outcome
 from ..errors import ExitCode, HostError, LabError
-from ..scenario.file_names import SUFFIXES
+from ..scenario.file_names import YAML_SUFFIXES
 from ..testing.sharding import durations
 from ..testing.sharding.durations import Durations
 from ..testing.sharding.local_shard import LocalShard
@@ -65,7 +65,7 @@ class ShardPlugin:
         """Record the scenario files that cannot be loaded, because the pytest session may continue without
         them.
         """
-        if report.failed and report.nodeid.endswith(SUFFIXES):
+        if report.failed and report.nodeid.lower().endswith(YAML_SUFFIXES):
             self._collection_errors[report.nodeid] = report.longreprtext
 
     @pytest.hookimpl(tryfirst=True)

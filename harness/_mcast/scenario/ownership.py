@@ -16,7 +16,7 @@ explicitly to a command is always treated as a scenario.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import Path
 
 from ..errors import ScenarioError
@@ -29,6 +29,7 @@ from .source.suggestions import closest_match
 
 KEYS = frozenset({"scenario", "source", "network", "topology", "traffic", "expect", "variants"})
 MIN_KEYS = 3
+MISNAMED = f"this scenario would not run because of its name; give the file the suffix {SUFFIX}"
 _MAX_SHOWN = 4
 """The maximum number of file names to list. The remaining files are only counted."""
 
@@ -61,17 +62,15 @@ def describe_skipped_files(files: Iterable[Path]) -> str:
     return f"skipped files that are not multicast-harness scenarios: {abbreviate(names, _MAX_SHOWN)}"
 
 
-def describe_misnamed_files(files: Iterable[Path]) -> Iterator[str]:
-    """Yield a warning for each YAML file that is a scenario with expectations, but lacks the suffix."""
-    for file in sorted(files):
-        if file.suffix.lower() not in YAML_SUFFIXES or file.name.endswith(SUFFIXES) or file.name == RUN_COPY:
-            continue
-        try:
-            has_expectations = file.is_file() and _EXPECT_KEY.search(_read(file))
-        except OSError:
-            continue
-        if has_expectations and is_scenario_file(file):
-            yield f"{file}: this scenario was not collected; give the file the suffix {SUFFIX}"
+def is_misnamed(file: Path) -> bool:
+    """Return whether a YAML file is a scenario with expectations, but lacks the suffix."""
+    if file.suffix.lower() not in YAML_SUFFIXES or file.name.endswith(SUFFIXES) or file.name == RUN_COPY:
+        return False
+    try:
+        has_expectations = file.is_file() and _EXPECT_KEY.search(_read(file)) is not None
+    except OSError:
+        return False
+    return has_expectations and is_scenario_file(file)
 
 
 def _read(path: Path) -> str:

@@ -96,7 +96,7 @@ def test_doctor_lists_features_unavailable_on_kernel(capsys: pytest.CaptureFixtu
 def test_pytest_skips_unsupported_scenario_with_hint(pytester: pytest.Pytester) -> None:
     (pytester.path / "old.scenario.yaml").write_text(SCENARIO, encoding="utf-8")
 
-    result = pytester.runpytest_inprocess("-rs", "old.scenario.yaml")
+    result = pytester.runpytest_inprocess("-rs", "--harness-allow-skips", "old.scenario.yaml")
 
     result.assert_outcomes(passed=1, skipped=2)
     result.stdout.fnmatch_lines(["SKIPPED*Linux 5.16 or newer*"])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import sys
 from collections.abc import Callable
 from contextlib import redirect_stderr
@@ -43,29 +44,12 @@ def test_substitution_is_the_last_line(tmp_path, monkeypatch, capsys):
     assert capsys.readouterr().out.endswith(f"{ROOT / SHIPPED}\n")
 
 
-def test_substitution_of_a_folder_is_also_the_first_line(tmp_path, monkeypatch, capsys):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.delenv("CI", raising=False)
-    with redirect_stderr(sys.stdout):
-        execute(["check", "scenarios/addressing"])
-    first, *others = capsys.readouterr().out.splitlines()
-    assert "using the bundled copy" in first
-    assert others[-1] == first
-
-
 @pytest.mark.parametrize("arguments", [("predict", SHIPPED), ("audit", "examples/querier/old")])
 def test_strict_rejects_the_bundled_copy(mcast, tmp_path, monkeypatch, arguments):
     monkeypatch.chdir(tmp_path)
     result = mcast(*arguments, "--strict")
     assert result.code is ExitCode.BAD_INPUT
     assert str(ROOT / arguments[1]) in result.err
-
-
-@pytest.mark.parametrize(("value", "code"), [("true", ExitCode.BAD_INPUT), ("false", ExitCode.PASSED)])
-def test_missing_scenario_folder_is_rejected_in_ci(mcast, tmp_path, monkeypatch, value, code):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("CI", value)
-    assert mcast("check", "scenarios/addressing").code is code
 
 
 def test_local_file_takes_precedence_over_bundled_copy(
@@ -126,3 +110,38 @@ def test_schema_command_prints_editor_modeline(mcast: Mcast, kind: str) -> None:
     start, _, path = result.out.rstrip("\n").partition("=")
     assert start == "# yaml-language-server: $schema"
     assert json.loads(mcast("schema", kind, "--json").out) == json.loads(Path(path).read_text("utf-8"))
+
+
+@pytest.mark.parametrize(("command", "path"), [("predict", "scenarios/quorum"), ("run", "scenarios")])
+def test_bundled_scenarios_do_not_replace_a_missing_folder(mcast, tmp_path, monkeypatch, command, path):
+    monkeypatch.chdir(tmp_path)
+    result = mcast(command, path)
+    assert result.code is ExitCode.BAD_INPUT
+    assert str(ROOT / path) in result.err
+
+
+@pytest.mark.parametrize("command", [("check",), ("predict",), ("run", "--backend", "fake")])
+def test_folder_with_a_misnamed_scenario_is_rejected(mcast, scenario, command):
+    scenario("mine", "good")
+    shutil.copy(ROOT / "topologies/one-switch.topology.yaml", "one-switch.yaml")
+    Path("other-tool.yml").write_text("name: log in\nexpect: [200]\n", encoding="utf-8")
+    assert mcast(*command, ".").code is ExitCode.PASSED
+
+    scenario("misnamed", "good").rename("misnamed.yaml")
+
+    result = mcast(*command, ".")
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.err.startswith("misnamed.yaml:")
+    assert mcast(*command, "misnamed.yaml").code is ExitCode.PASSED
+
+
+def test_local_file_takes_precedence_over_bundled_copy(
+    mcast: Mcast, scenario: Scenario, tmp_path: Path
+) -> None:
+    here = tmp_path / SHIPPED
+    here.parent.mkdir(parents=True)
+    scenario("mine", "good").rename(here)
+
+    result = mcast("check", SHIPPED)
+
+    assert (result.code, result.out, result.err) == (ExitCode.PASSED, f"{SHIPPED}: ok (good)\n", "")

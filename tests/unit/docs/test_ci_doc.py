@@ -75,7 +75,7 @@ def test_the_change_workflow_uses_only_existing_inputs():
 @pytest.mark.slow
 def test_documented_commands_are_accepted(run):
     commands = set(re.findall(r"pytest scenarios/[^\n'`|]*", PAGE))
-    assert len(commands) == 6
+    assert len(commands) == 5
     for command in commands:
         ran = run(f"{command} --collect-only -q", CI_NODE_INDEX="1", CI_NODE_TOTAL="1")
         assert re.search(r"\b[12](/2)? tests collected", ran.stdout), (command, ran.stdout)

@@ -263,8 +263,11 @@ def test_linux_only_commands_report_unsupported_platform(platform, tmp_path):
 @pytest.mark.parametrize(
     ("options", "summary"),
     [
-        ("--harness-backend model --harness-backend netns", "1 failed, 2 passed, 2 skipped"),
-        ("--harness-require", "2 failed, 1 passed"),
+        (
+            "--harness-backend model --harness-backend netns --harness-allow-skips",
+            "1 failed, 2 passed, 2 skipped",
+        ),
+        ("", "2 failed, 1 passed"),
     ],
 )
 def test_pytest_runs_predictions_and_other_tests_but_no_labs(platform, options, summary, tmp_path):

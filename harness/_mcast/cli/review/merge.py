@@ -32,7 +32,8 @@ _HELP = """Merge the results of jobs that ran with --shard into one HTML report 
 
 DIR is a job's folder (mcast run --folder, pytest --harness-folder), or a folder that contains several job
 folders. The exit code is the same as for a single run of all scenarios. It is 2 if a scenario has no result,
-4 if a record is damaged or missing, and 5 if every scenario was skipped.
+4 if a record is damaged or missing, and 7 if a test was skipped. With --allow-skips, it is 5 if every test
+was skipped.
 
 If a job was retried, only its last attempt counts. A run with a different seed, speed, backend, kernel or
 scenario file is not a retry, so both results count.
@@ -63,7 +64,8 @@ Examples:
     metavar="FILE",
     help="Record the duration of each run in this file, for use with --durations in later sharded runs.",
 )
-@common.strict_option(help="Exit with code 7 if a scenario was skipped or depends on assumptions.")
+@click.option("--allow-skips", is_flag=True, help="Do not exit with code 7 because a test was skipped.")
+@common.strict_option(help="Exit with code 7 if a scenario depends on assumptions.")
 @common.all_option()
 @common.json_option(help="Print the merged results as one JSON object.")
 def command(
@@ -71,6 +73,7 @@ def command(
     output: Path | None,
     xml: Path | None,
     durations_file: Path | None,
+    allow_skips: bool = False,
     strict: bool = False,
     show_all: bool = False,
     wants_json: bool = False,
@@ -87,6 +90,8 @@ def command(
             "to report on runs without --shard, use: mcast report RUN..."
         )
     merged = merge(found.records)
+    if not allow_skips:
+        merged = replace(merged, made=tuple(map(_reject_skip, merged.made)))
     if strict:
         merged = replace(merged, made=tuple(map(_apply_strict, merged.made)))
     merged = replace(
@@ -137,10 +142,16 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
         )
 
 
+def _reject_skip(run: RunResult) -> RunResult:
+    """Return a run's result with the exit code of an unverified run if it was skipped."""
+    if run.exit_code is not ExitCode.PASSED or run.state != "skipped":
+        return run
+    reason = f"{run.result.reason} (to accept skipped tests, use --allow-skips)"
+    return replace(run, exit_code=ExitCode.UNVERIFIED, result=replace(run.result, reason=reason))
+
+
 def _apply_strict(run: RunResult) -> RunResult:
     """Return a run's result with its state and exit code adjusted for the ``--strict`` option."""
-    if run.exit_code is ExitCode.PASSED and run.state == "skipped":
-        return replace(run, exit_code=ExitCode.UNVERIFIED)
     if run.state == "passed" and run.result.assumptions:
         result = replace(
             run.result, state="unverified", reason="the scenario passed but depends on assumptions"
@@ -186,12 +197,13 @@ def _for_page(run: RunResult) -> Run:
 
 
 def _print_results(merged: MergedResults, *, show_all: bool) -> None:
-    """Print one line for each run that did not pass, and a summary of the assumptions."""
+    """Print one line for each run that did not pass, and a summary of their assumptions."""
     for run in merged.made:
         if run.state != "passed":
             click.echo(f"{run.name}{run.suffix}  {run.state.upper()}: {run.result.reason}")
+    listed = [run for run in merged.made if show_all or run.state != "passed"]
     for line in overview(
-        {run.name + run.suffix: run.result.assumptions for run in merged.made}, show_all=show_all
+        {run.name + run.suffix: run.result.assumptions for run in listed}, show_all=show_all
     ):
         click.echo(line)
 

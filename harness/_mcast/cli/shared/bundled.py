@@ -31,7 +31,7 @@ def find_bundled_copy(path: Path) -> Path | None:
     """Return the bundled copy of a missing path, and report the substitution when the command ends.
 
     Return None if the path exists or has no bundled copy. Raises UsageError with ``--strict``, and for a
-    folder of scenarios in CI, where the bundled scenarios would pass in place of the user's own.
+    folder of scenarios, because the bundled scenarios would pass in place of the user's own.
     """
     found = shipped.meant(path)
     if found is None:
@@ -43,10 +43,8 @@ def find_bundled_copy(path: Path) -> Path | None:
         _print_last(note)
         return found
     is_suite = path.parts[0] == "scenarios" and found.is_dir()
-    if context.params.get("strict") is True or (is_suite and _is_ci()):
+    if context.params.get("strict") is True or is_suite:
         raise click.UsageError(f"{problem}; to use the bundled copy, specify its full path: {found}")
-    if is_suite:  # The last line of a whole folder of scenarios can be minutes away.
-        click.echo(note, err=True)
     context.find_root().call_on_close(partial(_print_last, note))
     if path.parts[0] == "examples":
         _shorten_example_paths(context)
@@ -80,10 +78,6 @@ class _ShortExamplePaths:
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._stream, name)
-
-
-def _is_ci() -> bool:
-    return os.environ.get("CI", "").lower() not in {"", "0", "false"}
 
 
 def _print_last(note: str) -> None:

@@ -19,7 +19,7 @@ from _mcast.plan.types.model import Plan
 from _mcast.scenario.file_names import SUFFIX
 from _mcast.scenario.loader import LoadedVariant, examine, files
 from _mcast.scenario.missing_files import describe_missing
-from _mcast.scenario.ownership import describe_misnamed_files, describe_skipped_files, is_scenario_file
+from _mcast.scenario.ownership import MISNAMED, describe_skipped_files, is_misnamed, is_scenario_file
 from _mcast.scenario.source import closest
 from _mcast.scenario.variant_path import split
 from .bundled import find_bundled_copy
@@ -117,30 +117,28 @@ def resolve_captures(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple
 def find_scenario_files(path: Path) -> Iterator[Path]:
     """Yield the path itself if it is a file, or the scenario files in it if it is a folder.
 
-    If a ``scenarios/...`` path does not exist, the bundled scenario of that name is used. This substitution
-    and any skipped files are reported on stderr. Raises UsageError if the path is not found.
+    A missing file below ``scenarios/`` refers to the bundled scenario of that name. This substitution and the
+    skipped files of other tools are reported on stderr. Raises UsageError if the path is not found, and
+    ScenarioError if the folder has a scenario whose name lacks the suffix.
     """
     if not path.exists():
-        path = _shipped(path)
+        if (bundled := find_bundled_copy(path)) is None:
+            raise click.UsageError(f"{path}: {describe_missing(path)}")
+        path = bundled
     if not path.is_dir():
         yield path
         return
+    if misnamed := list(filter(is_misnamed, path.rglob("*.[yY]*[lL]"))):
+        raise ScenarioError(
+            tuple(Problem(file=file, line=1, column=1, message=MISNAMED) for file in misnamed)
+        )
     found = files((path,))
     if not found:
         click.echo(f"{path}: this folder has no files named *{SUFFIX}", err=True)
     ours = tuple(file for file in found if is_scenario_file(file))
     if others := [file for file in found if file not in ours]:
         click.echo(describe_skipped_files(others), err=True)
-    for warning in describe_misnamed_files(path.rglob("*.[yY]*[lL]")):
-        click.echo(f"warning: {warning}", err=True)
     yield from ours
-
-
-def _shipped(path: Path) -> Path:
-    found = find_bundled_copy(path)
-    if found is None:
-        raise click.UsageError(f"{path}: {describe_missing(path)}")
-    return found
 
 
 def _pick(file: Path, loaded: tuple[LoadedVariant, ...], wanted: tuple[str, ...]) -> Iterator[LoadedVariant]:

@@ -68,7 +68,7 @@ Examples:
   mcast fix customer.scenario.yaml
   mcast fix sw1.cfg sw2.cfg pve1.interfaces corosync.conf
   mcast fix running/ --write-fix planned
-  mcast fix bundled:scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
+  mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
   mcast fix customer.scenario.yaml --backend virtual      verify on a host that does not allow namespaces
 
 The exit code is 0 if a fix was verified or none is needed, and 1 if no set of these changes fixes the

@@ -229,7 +229,7 @@ def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
         yield from _labelled("", kind.tells)
     yield from _labelled("fix", kind.remedy)
     if kind.catalogue:
-        yield f"   lab     mcast run bundled:scenarios/{kind.catalogue}.scenario.yaml"
+        yield f"   lab     mcast run scenarios/{kind.catalogue}.scenario.yaml"
 
 
 def _where(evidence: CauseEvidence) -> str:

@@ -21,7 +21,7 @@ def test_problem_report_is_diagnosed(capsys):
     assert "\nprobable cause: snooping without a querier\n" in out
     assert "   confirm mcast listen eth0 --for 130s\n" in out
     assert "mail.txt:11-14]" in out
-    assert "   lab     mcast run bundled:scenarios/querier-missing/short-test-passes.scenario.yaml" in out
+    assert "   lab     mcast run scenarios/querier-missing/short-test-passes.scenario.yaml" in out
 
 
 def test_multiple_files_are_diagnosed_together(capsys):

@@ -119,11 +119,21 @@ def test_rerun_replaces_failure_with_warning(job, mcast):
     assert "(bad.scenario.yaml::lost[fake]) did not pass in an earlier attempt" in merged.err
 
 
-def test_a_skip_does_not_replace_a_failure(job, mcast):
-    def skip(lines):
-        make_pass(lines)
-        lines[1]["result"]["state"] = "skipped"
+def skip(lines):
+    make_pass(lines)
+    lines[1]["result"]["state"] = "skipped"
 
+
+def test_a_skip_beside_a_pass_is_unverified_unless_skips_are_allowed(job, mcast):
+    job("first", "good")
+    edit(job("second", "bad"), skip)
+    merged = mcast("report", "merge", "runs")
+    assert merged.code is ExitCode.UNVERIFIED
+    assert "--allow-skips" in merged.out
+    assert mcast("report", "merge", "runs", "--allow-skips").code is ExitCode.PASSED
+
+
+def test_a_skip_does_not_replace_a_failure(job, mcast):
     job("first", "bad")
     edit(job("second", "bad"), skip)
     merged = mcast("report", "merge", "runs")
