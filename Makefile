@@ -10,7 +10,8 @@ VENV ?= .venv
 ARGS ?=
 PACKAGE ?=
 BIN := $(VENV)/bin
-PARALLEL_PYTEST := $(BIN)/pytest --numprocesses auto --dist loadgroup --no-loadscope-reorder
+# The project's tests skip what this host cannot run, and list each skip with its remedy. The scenarios never skip.
+PARALLEL_PYTEST := $(BIN)/pytest --numprocesses auto --dist loadgroup --no-loadscope-reorder --harness-allow-skips
 # No quick test reads captured log records, and the plugin visits every logger three times per test.
 NO_LOG_CAPTURE := -p no:logging
 RECORDING := .harness/durations.jsonl

@@ -13,7 +13,7 @@ inputs:
     description: The file or folder with the planned configurations
     default: ""
   options:
-    description: Additional options for the command, such as --compare model or --strict, quoted as in a shell
+    description: Additional options for the command, such as --compare model, quoted as in a shell
     default: ""
   packages:
     description: Ubuntu packages that the scenarios use, such as openvswitch-switch, separated by line breaks or spaces
@@ -81,17 +81,19 @@ runs:
         key: ${{ steps.keys.outputs.kernel }}
 
     - name: Check that labs can run here
-      if: inputs.virtual-time == 'true' || (inputs.old == '' && inputs.new == '')
+      if: ${{ !contains(inputs.options, '--no-lab') }}
       shell: bash
       env:
+        CHANGE: ${{ inputs.old }}${{ inputs.new }}
         VIRTUAL_TIME: ${{ inputs.virtual-time }}
       run: |
         # Since Ubuntu 23.10, AppArmor restricts the unprivileged user namespaces that labs need.
         rule=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
         if [ "$(id -u)" != 0 ] && [ "$(cat "$rule" 2>/dev/null)" = 1 ]; then
-          sudo sysctl -qw kernel.apparmor_restrict_unprivileged_userns=0
+          sudo sysctl -qw kernel.apparmor_restrict_unprivileged_userns=0 || [ -n "$CHANGE" ]
         fi
-        mcast doctor || [ "${VIRTUAL_TIME,,}" = true ] # virtual time needs no namespaces
+        # Virtual time needs no namespaces, and check-change needs them only to load changed firewall rules.
+        mcast doctor || [ "${VIRTUAL_TIME,,}" = true ] || [ -n "$CHANGE" ]
 
     - name: Check the change
       if: inputs.old != '' || inputs.new != ''
@@ -185,7 +187,6 @@ runs:
         for line in lines("SCENARIOS"):
             is_one_entry = len(line.partition("::")[2].split()) <= 1 and matches(line)
             for entry in [line] if is_one_entry else words("scenarios", line):
-                # Without this check, mcast would run its bundled scenarios instead of a missing scenarios/.
                 found = matches(entry)
                 if not found:
                     fail(f"{entry!r} matches no file or folder; check out the repository and correct the input 'scenarios'")
