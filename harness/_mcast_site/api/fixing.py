@@ -14,6 +14,7 @@ from _mcast.engine.runner import backends
 from _mcast.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.pool import Pool
+from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.sensitivity import Sensitivity, vendor_defaults
 from _mcast.errors import HostError
@@ -22,7 +23,8 @@ from _mcast.plan.relevance import relevant_assumptions
 from _mcast.plan.types.model import Plan
 from _mcast.platform_names import resolve_platform
 from _mcast.review.alternatives import plan_sensitivity
-from _mcast.review.checks import preview
+from _mcast.review.assess import assess
+from _mcast.review.variations import without_command
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
 from ..changes.fix_commands import FixCommands
@@ -39,6 +41,8 @@ from ..search.fix.search import (
 )
 from ..search.fix.side_effects import unproven_effects
 
+_SETTLED_BY_SEARCH = frozenset({AssumptionCode.UNPROVED_FIX, AssumptionCode.UNTESTED_RECOVERY})
+"""The findings that do not apply to a fix whose network has failed without it."""
 _EXPECTS_FAULT = (
     'the variant {} has the role "fault", so its expectations describe the symptom; '
     "use --as to select a variant that expects a working network"
@@ -80,7 +84,7 @@ def find_fix(
     assumptions, sensitivity = _assumptions(executor, original, plan, alternatives, when)
     unchanged = FixResult(plan=plan, assumptions=assumptions, sensitivities=(sensitivity,))
     if before is Status.PASSED:
-        assumptions = (*preview(original, plan).doubts, *assumptions)  # the run may end before the fault
+        assumptions = (*_review(original, plan), *assumptions)  # the run may end before the fault
         return replace(unchanged, assumptions=assumptions, notes=(*cluster_notes(plan, executor), *reasons))
     if reasons:
         skipped = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)
@@ -110,7 +114,8 @@ def find_fix(
     assumptions = (*unchanged.assumptions, *assumptions)
     assumptions += tuple(unproven_effects(variant, plan, best.plan))
     # The search has run the control, but the change may only postpone the fault.
-    assumptions += preview(replace(fixed, faults=(variant,)), best.plan).doubts
+    doubts = _review(replace(fixed, faults=()), best.plan)
+    assumptions += tuple(item for item in doubts if item.code not in _SETTLED_BY_SEARCH)
     assumptions = tuple(dict.fromkeys(assumptions))
     if best.unchecked:
         reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
@@ -125,6 +130,15 @@ def find_fix(
         change=change,
         sensitivities=(sensitivity, after),
     )
+
+
+def _review(variant: LoadedVariant, plan: Plan) -> tuple[Assumption, ...]:
+    """Return the findings about a passing plan. Raises KeyboardInterrupt."""
+    prediction = predict_or_interrupt(plan)
+    outcome = assess(prediction.outcome, prediction.records, variant)
+    if outcome.interrupted:
+        raise KeyboardInterrupt
+    return tuple(map(without_command, outcome.review.doubts))
 
 
 def _reasons_against_search(goal: LoadedVariant, plan: Plan) -> tuple[str, ...]:

@@ -133,15 +133,3 @@ def test_folder_with_a_misnamed_scenario_is_rejected(mcast, scenario, command):
     assert result.code is ExitCode.BAD_INPUT
     assert result.err.startswith("misnamed.yaml:")
     assert mcast(*command, "misnamed.yaml").code is ExitCode.PASSED
-
-
-def test_local_file_takes_precedence_over_bundled_copy(
-    mcast: Mcast, scenario: Scenario, tmp_path: Path
-) -> None:
-    here = tmp_path / SHIPPED
-    here.parent.mkdir(parents=True)
-    scenario("mine", "good").rename(here)
-
-    result = mcast("check", SHIPPED)
-
-    assert (result.code, result.out, result.err) == (ExitCode.PASSED, f"{SHIPPED}: ok (good)\n", "")

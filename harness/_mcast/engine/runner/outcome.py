@@ -7,6 +7,7 @@ does not run, print or evaluate anything.
 from __future__ import annotations
 
 import shlex
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -97,16 +98,7 @@ class Outcome:
     @property
     def counterexamples(self) -> tuple[Assumption, ...]:
         """Return the open assumptions that withhold a pass outside strict mode."""
-        found = [item for item in self.assumptions if is_counterexample(item)]
-        if self.plan.role:  # the reproduced symptom tests the guesses of an import
-            tested = {item for item in self.plan.assumptions if item.parameter("withholds")}
-            found = [item for item in found if item not in tested]
-        return unaccepted(found, self.plan.accepted)
-
-    @property
-    def doubts(self) -> tuple[Assumption, ...]:
-        """Return the assumptions that withhold a pass in the mode of this run."""
-        return self.open_assumptions if self.strict else self.counterexamples
+        return find_counterexamples(self.assumptions, self.plan, is_tested=bool(self.plan.role))
 
     @property
     def accepted(self) -> tuple[Acceptance, ...]:
@@ -193,3 +185,17 @@ class Outcome:
         return shlex.join(
             ("mcast", command, f"{file}::{plan.variant}", *how, *same, *strict, *programs, *self.given)
         )
+
+
+def find_counterexamples(
+    assumptions: Iterable[Assumption], plan: Plan, *, is_tested: bool
+) -> tuple[Assumption, ...]:
+    """Return the counterexamples that a plan does not accept.
+
+    ``is_tested`` states that a reproduced symptom has tested the guesses of an import, which then do not
+    count.
+    """
+    tested = {item for item in plan.assumptions if is_tested and item.parameter("withholds")}
+    return unaccepted(
+        (item for item in assumptions if is_counterexample(item) and item not in tested), plan.accepted
+    )

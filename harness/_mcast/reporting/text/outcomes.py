@@ -86,7 +86,7 @@ def _unreviewed(outcome: Outcome) -> tuple[Assumption, ...]:
     """Return the assumptions that withhold the pass of an unverified run. No entry accepts a failure."""
     if outcome.exit_code is not ExitCode.UNVERIFIED or outcome.status is not Status.PASSED:
         return ()
-    return outcome.doubts
+    return outcome.open_assumptions if outcome.strict else outcome.counterexamples
 
 
 def _counterexamples(outcome: Outcome) -> tuple[Assumption, ...]:

@@ -27,7 +27,7 @@ from _mcast.engine.runner.sensitivity import alternatives_limit
 from _mcast.errors import ExitCode
 from _mcast.output import check_output_folder
 from _mcast.plan.types.model import Plan
-from _mcast.reporting.text.assumptions import block, counted
+from _mcast.reporting.text.assumptions import accept_hint, block, counted, counterexample_lines
 from _mcast.review.repetitions import repetition_assumptions
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.terminal import fit_terminal, terminal_width, wrap_lines
@@ -73,9 +73,9 @@ Examples:
 
 The exit code is 0 if a fix was verified or none is needed, and 1 if no set of these changes fixes the
 network. It is 7 if the input shows a fault but the network works in the model, or if the fix is not verified,
-for example because the lab cannot start. With --no-lab, the model's verification is sufficient. The exit code
-is 5 if --write-fix is given but no fix can be written. Each conclusion lists the assumptions that it depends
-on. With --strict, any such assumption changes exit code 0 to 7.
+for example because the lab cannot start or the fix has a counterexample. With --no-lab, the model's
+verification is sufficient. The exit code is 5 if --write-fix is given but no fix can be written. Each
+conclusion lists the assumptions that it depends on, and with --strict, any of them gives exit code 7.
 """
 
 
@@ -160,6 +160,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             proof = replace(proof, assumptions=_displayed(proof.assumptions))
             output.conclusion(_describe_proof(proof), proof.assumptions)
             result = replace(result, proof=proof)
+        _print_counterexamples(result, output)
         if fix_folder is None and result.change is not None and result.change.inputs:
             output.sentences((f"next: {result.change.describe()}",))
         results.append(result)
@@ -203,7 +204,7 @@ def _print_result(result: FixResult, other: str | None, took_s: float, output: _
     if result.found is None:
         expectations = "all its expectations" if other is None else f"all the expectations of {other}"
         conclusion = f"{result.plan.name} meets {expectations}; there is nothing to fix"
-        if result.exit_code(strict=False) is ExitCode.UNVERIFIED:
+        if result.exit_code(strict=False) is ExitCode.UNVERIFIED and not result.counterexamples:
             conclusion = (
                 f"{result.plan.name}: UNVERIFIED: the input shows a fault that the model does not reproduce; "
                 "run mcast diagnose on the collected files"
@@ -216,6 +217,12 @@ def _print_result(result: FixResult, other: str | None, took_s: float, output: _
     output.lines(_candidate_lines(result.found))
     output.sentences(_rejected_lines(result.found))
     output.lines(wrap_instructions(result.instructions, terminal_width()))
+
+
+def _print_counterexamples(result: FixResult, output: _Output) -> None:
+    if found := _displayed(result.counterexamples):
+        output.sentences((f"{result.plan.name}: UNVERIFIED", *counterexample_lines(found)))
+        output.lines(accept_hint(found, result.plan.accepted))
 
 
 def _describe_proof(proof: LabProof) -> str:

@@ -8,6 +8,7 @@ from typing import Any
 from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.verification import Verification, verify
 from _mcast.assumptions import Assumption, AssumptionKind
+from _mcast.engine.runner.outcome import find_counterexamples
 from _mcast.engine.runner.sensitivity import Sensitivity
 from _mcast.errors import ExitCode
 from _mcast.plan.types.model import Plan
@@ -80,6 +81,11 @@ class FixResult:
         return tuple(dict.fromkeys((*self.assumptions, *(self.proof.assumptions if self.proof else ()))))
 
     @property
+    def counterexamples(self) -> tuple[Assumption, ...]:
+        """The open findings that withhold the result. A reproduced fault tests the guesses of an import."""
+        return find_counterexamples(self.all_assumptions, self.plan, is_tested=self.found is not None)
+
+    @property
     def is_verified(self) -> bool:
         """Whether the model verified the best fix, and the lab did too if a lab run was requested."""
         return decide((), self._unconfirmed).is_passed
@@ -102,14 +108,14 @@ class FixResult:
         """Return the exit code of ``mcast fix``.
 
         The result is unverified if the model does not reproduce a fault in the input, or if the model or a
-        requested lab does not verify the fix. In strict mode, any open assumption also makes it unverified.
+        requested lab does not verify the fix. So does a counterexample, or in strict mode any open
+        assumption.
         """
         failures = ["no fix was found"] if self.found is not None and not self.found.fixes else []
         doubts: list[object] = []
         if self._misses_fault:
             doubts.append("the model does not reproduce the fault")
-        if strict:
-            doubts += unaccepted(self.all_assumptions, self.plan.accepted)
+        doubts += unaccepted(self.all_assumptions, self.plan.accepted) if strict else self.counterexamples
         if self.found is not None:
             doubts += self._unconfirmed
         return decide(failures, doubts).exit_code
