@@ -29,12 +29,16 @@ def is_stream(path: Path) -> bool:
     return path.exists() and not path.is_file() and not path.is_dir()
 
 
+def encode_text(content: str | bytes) -> bytes:
+    """Encode text as UTF-8. Bytes are returned unchanged."""
+    # A file name that is not valid UTF-8 puts lone surrogates into the text.
+    return content.encode("utf-8", "backslashreplace") if isinstance(content, str) else content
+
+
 def write_atomically(path: Path, content: str | bytes, *, executable: bool = False) -> None:
     """Replace a file with new content, or leave it unchanged. Text is encoded as UTF-8. Raises OSError."""
-    # A file name that is not valid UTF-8 puts lone surrogates into the text.
-    data = content.encode("utf-8", "backslashreplace") if isinstance(content, str) else content
     with replacing(path, executable=executable) as file:
-        file.write(data)
+        file.write(encode_text(content))
 
 
 @contextmanager

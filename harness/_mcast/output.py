@@ -1,25 +1,27 @@
 """Safe writing of the output files that the user names on the command line.
 
-A command never overwrites its input files. If a command declares the type of its output, it overwrites only
-files of that type. This protects the inputs that the command does not know by name: included topologies and
-profiles, other scenarios, and the files in run folders. An output folder is replaced only if it still has
-exactly the files that a command wrote.
+A command never overwrites its input files, and replaces only an unedited earlier output of the same type. An
+output file contains its own checksum, and an output folder lists the checksums of its files. Both therefore
+remain replaceable in a copy or a fresh clone.
 """
 
 from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shutil
-from collections.abc import Iterable, Mapping
-from contextlib import suppress
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from .errors import ExitCode, HostError, write_error
-from .files import is_stream, write_atomically
+from .files import encode_text, is_stream, write_atomically
 
 _HEAD_SIZE = 4096
+_LABEL = b"mcast-checksum:"
+_CHECKSUM = re.compile(rb"(?<=%b)[0-9a-f]{64}" % _LABEL)
 MANIFEST = ".mcast-checksums"
 """The file in an output folder that lists the folder's files, in the format of ``sha256sum``."""
 
@@ -33,8 +35,36 @@ class OutputKind:
     """A marker string that appears near the beginning of every output file of this type."""
     starts: tuple[bytes, ...] = (b"",)
     """The byte prefixes that identify this type of output. A file must begin with one of the prefixes."""
-    suffixes: tuple[str, ...] = ()
-    """File name suffixes that allow an existing file to be overwritten, regardless of its contents."""
+    checksum_line: bytes = b"# %b"
+    """The format of the line that contains the checksum. It is empty if the file has no place for one."""
+    checksum_after: int | None = None
+    """The number of lines before the checksum. By default, the checksum is the last line."""
+    unedited_starts: tuple[bytes, ...] = ()
+    """The prefixes of files that users do not edit. Such a file is replaced even if it has no checksum."""
+
+
+MARKUP_COMMENT = b"<!-- %b -->"
+PAGE = OutputKind(
+    name="report written by mcast",
+    mark='<meta name="generator" content="multicast-harness">',
+    starts=(b"<",),
+    checksum_line=MARKUP_COMMENT,
+    unedited_starts=(b"<",),
+)
+JUNIT = OutputKind(
+    name="JUnit file written by mcast",
+    mark='<testsuites name="mcast"',
+    starts=(b"<",),
+    checksum_line=MARKUP_COMMENT,
+    unedited_starts=(b"<",),
+)
+MARKDOWN = OutputKind(
+    name="Markdown report written by mcast",
+    starts=(b"<!-- mcast ",),
+    checksum_line=MARKUP_COMMENT,
+    unedited_starts=(b"<!-- mcast check-change ",),  # the report of a rehearsal contains a runbook
+)
+SCENARIO = OutputKind(name="scenario written by mcast", mark="scenario:")
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,10 +115,9 @@ def check_output(
                 raise OverwriteError(
                     f"{path} is an input of this command{alias} and would be overwritten", other
                 )
-        if kind is not None and path.exists() and not _is_replaceable(path, kind):
+        if kind is not None and path.exists() and (obstacle := _describe_obstacle(path, kind)):
             raise OverwriteError(
-                f"{path} already exists and is not a {kind.name}",
-                f"{other}, or remove the file first",
+                f"{path} already exists and {obstacle}", f"{other}, or remove the file first"
             )
     except OSError as error:
         raise HostError(f"{path} cannot be read: {error.strerror}", other) from error
@@ -103,9 +132,14 @@ def write_output(
     option: str = "",
     executable: bool = False,
 ) -> None:
-    """Check an output file with ``check_output``, then write it atomically. Raises HostError."""
+    """Check an output file with ``check_output``, then write it atomically. Raises HostError.
+
+    Without a ``kind``, the file gets no checksum, and the caller must protect an existing file.
+    """
     check_output(path, kind, inputs=inputs, option=option)
     try:
+        if kind is not None and not is_stream(path):
+            content = _with_checksum(encode_text(content), kind)
         write_atomically(path, content, executable=executable)
     except BrokenPipeError:
         raise
@@ -113,13 +147,61 @@ def write_output(
         raise write_error(path, error, option=f"{option} FILE" if option else "") from error
 
 
-def _is_replaceable(path: Path, kind: OutputKind) -> bool:
-    # Use the suffix of the link's target, since the link's own name does not identify the contents.
-    if Path(os.path.realpath(path)).suffix.lower() in kind.suffixes and path.stat().st_nlink == 1:
-        return True
+@contextmanager
+def without_earlier_report(path: Path, kind: OutputKind, inputs: Iterable[Path] = ()) -> Iterator[None]:
+    """Discard an earlier report, so that it cannot be mistaken for the result of the block.
+
+    The file is emptied at once, which also covers a killed process, and keeps its owner and permissions for
+    the new report. It is removed if the block writes no report. A file that ``check_output`` rejects remains.
+    """
+    with ExitStack() as stack:
+        with suppress(OSError, HostError):  # writing the report raises the error again
+            if path.is_file() and not is_stream(path) and path.stat().st_size:
+                check_output(path, kind, inputs=inputs)
+                write_atomically(path, b"")
+                stack.callback(_remove_if_empty, path.resolve())
+        yield
+
+
+def _remove_if_empty(path: Path) -> None:
+    with suppress(OSError):
+        if not path.stat().st_size:
+            path.unlink()
+
+
+def _checksums(data: bytes) -> list[str]:
+    """Return the checksums of data as it is, with LF and with CRLF, because git can convert line endings."""
+    unix = data.replace(b"\r\n", b"\n")
+    return [hashlib.sha256(form).hexdigest() for form in (data, unix, unix.replace(b"\n", b"\r\n"))]
+
+
+def _with_checksum(data: bytes, kind: OutputKind) -> bytes:
+    """Add a line with the checksum of the result. The checksum covers everything except its own digits."""
+    if kind.checksum_after is None:
+        head, tail = data.removesuffix(b"\n"), b""
+    else:
+        *lines, tail = data.split(b"\n", kind.checksum_after)
+        head = b"\n".join(lines)
+    blank = b"\n".join((head, kind.checksum_line % _LABEL, tail))
+    checksum = _checksums(_CHECKSUM.sub(b"", blank))[0].encode()
+    return b"\n".join((head, kind.checksum_line % (_LABEL + checksum), tail))
+
+
+def _describe_obstacle(path: Path, kind: OutputKind) -> str:
+    """Return the reason why an existing file must not be replaced, or an empty string."""
     with path.open("rb") as file:
         head = file.read(_HEAD_SIZE)
-    return not head or (head.startswith(kind.starts) and kind.mark.encode() in head)
+        if head and not (head.startswith(kind.starts) and kind.mark.encode() in head):
+            return f"is not a {kind.name}"
+        if not head or not kind.checksum_line:
+            return ""
+        data = head + file.read()
+    if _LABEL not in data:
+        return "" if data.startswith(kind.unedited_starts) else "has no checksum, so it may contain your work"
+    for checksum in _checksums(_CHECKSUM.sub(b"", data)):
+        if _LABEL + checksum.encode() in data:
+            return ""
+    return "was edited after mcast wrote it"
 
 
 def check_output_folder(
@@ -196,14 +278,13 @@ def _fill_folder(folder: Path, files: Mapping[str, FolderFile]) -> None:
     for name, file in files.items():
         path = folder / name
         path.parent.mkdir(parents=True, exist_ok=True)
-        content = file.content
-        data = content.encode("utf-8", "backslashreplace") if isinstance(content, str) else content
+        data = encode_text(file.content)
         if file.is_link:
             path.symlink_to(os.fsdecode(data))
         else:
             path.touch(file.mode, exist_ok=False)
             path.write_bytes(data)
-        manifest.append(f"{_manifest_line(folder, path)}\n")
+        manifest.append(f"{_manifest_lines(folder, path)[0]}\n")
     (folder / MANIFEST).write_text("".join(manifest), encoding="utf-8")
 
 
@@ -215,19 +296,19 @@ def _find_foreign_file(folder: Path) -> Path | None:
         listed = set(manifest.read_text(encoding="utf-8", errors="replace").splitlines())
     for path in folder.rglob("*"):
         if path.is_symlink():
-            if _manifest_line(folder, path) not in listed:
+            if listed.isdisjoint(_manifest_lines(folder, path)):
                 return path
             continue
         if path == manifest or path.is_dir():
             continue
-        if not listed or not path.is_file() or _manifest_line(folder, path) not in listed:
+        if not listed or not path.is_file() or listed.isdisjoint(_manifest_lines(folder, path)):
             return path
     return None
 
 
-def _manifest_line(folder: Path, path: Path) -> str:
+def _manifest_lines(folder: Path, path: Path) -> list[str]:
+    """Return the manifest line of a file, followed by the lines that it has with other line endings."""
+    name = path.relative_to(folder).as_posix()
     if path.is_symlink():  # sha256sum ignores comments.
-        return f"# {path.relative_to(folder).as_posix()} -> {path.readlink()}"
-    with path.open("rb") as file:
-        checksum = hashlib.file_digest(file, "sha256").hexdigest()
-    return f"{checksum}  {path.relative_to(folder).as_posix()}"
+        return [f"# {name} -> {path.readlink()}"]
+    return [f"{checksum}  {name}" for checksum in _checksums(path.read_bytes())]

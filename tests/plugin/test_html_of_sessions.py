@@ -46,3 +46,20 @@ def test_scenario_that_fails_in_its_teardown_is_not_shown_as_passed(session, pyt
     page = pytester.path.joinpath("all.html").read_text(encoding="utf-8")
     assert '<span class="status failed">1 failed</span>' in page
     assert "OSError: no space" in page
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("options", "is_kept"),
+    [
+        (("--harness-backend", "unknown"), False),
+        (("--unknown",), False),
+        (("-k", "nothing"), False),
+        (("--help",), True),
+        (("--collect-only",), True),
+    ],
+)
+def test_session_without_results_removes_the_earlier_page(session, pytester, options, is_kept):
+    session("-k", "fine").assert_outcomes(passed=1)
+    session(*options)
+    assert pytester.path.joinpath("all.html").exists() is is_kept

@@ -24,6 +24,7 @@ from ..terminal import fit_terminal
 from .shared.command_group import SuggestingGroup
 from .shared.common import QUIET, is_quiet
 from .shared.heartbeat import HEARTBEAT
+from .shared.reports import discard_earlier_reports
 
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
@@ -166,6 +167,14 @@ class _LazyGroup(SuggestingGroup):
         # The heartbeat starts before the subcommand parses its options.
         ctx.meta[QUIET] = "-q" in args or "--quiet" in args
         return super().parse_args(ctx, args)
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        name, command, arguments = super().resolve_command(ctx, args)
+        if command is not None:
+            discard_earlier_reports(ctx, command, arguments)
+        return name, command, arguments
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         del ctx

@@ -10,7 +10,7 @@ else is imported when a YAML file or a test with the fixture is collected. Other
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -181,6 +181,21 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--harness-seed", type=int, metavar="SEED", help="override the random seeds in the scenario files"
     )
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Discard an earlier HTML report before a conftest.py or a usage error can end the session."""
+    options = early_config.known_args_namespace
+    if options.harness_html and not (
+        options.help or options.version or options.markers or options.collectonly
+    ):
+        from ..output import PAGE, without_earlier_report  # noqa: PLC0415  needed only with this option
+
+        stack = ExitStack()
+        early_config.add_cleanup(stack.close)
+        file = early_config.invocation_params.dir / options.harness_html
+        stack.enter_context(without_earlier_report(file, PAGE, map(Path, options.file_or_dir)))
 
 
 def pytest_configure(config: pytest.Config) -> None:

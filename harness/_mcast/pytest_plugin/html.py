@@ -14,10 +14,9 @@ import pytest
 
 from ..engine.runner.outcome import Outcome
 from ..errors import HostError
-from ..output import check_output, write_output
+from ..output import PAGE, check_output, write_output
 from ..reporting.html.grid import result_of
 from ..reporting.html.report import Run, report
-from ..reporting.html.target import PAGE
 from ..reporting.results import Result, load_test_result
 from ..site_tools import declared_advice
 from . import lab_results

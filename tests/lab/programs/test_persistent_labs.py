@@ -329,7 +329,11 @@ class TestSharedLab:
 
     def test_capture_writes_valid_pcap_file(self, lab: Place) -> None:
         lab.run("traffic", "start")
+        lab.run("capture", "n1", "--write", "n1.pcap", "--count", "1")
         lab.run("capture", "n1", "--write", "n1.pcap", "--count", "5")
+        with (lab.folder / "other.pcap").open("wb") as other:
+            pcap.PcapWriter(other)
+        lab.run("capture", "n1", "--write", "other.pcap", "--count", "1", code=ExitCode.BAD_INPUT)
         with (lab.folder / "n1.pcap").open("rb") as file:
             assert len(list(pcap.read(file))) == 5
 

@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 
-from _mcast.reporting.html.target import PAGE
+from _mcast.output import PAGE
 from _mcast_site.ingest import file_parser
 from _mcast_site.ingest.load import load_site
 from multicast_harness import check_change, diagnose_case, import_configurations

@@ -15,6 +15,7 @@ import click
 from _mcast.engine.control import capturing, client, local_exec
 from _mcast.errors import HostError, write_error
 from _mcast.files import replacing
+from _mcast.net.wire.pcap import SIGNATURE
 from _mcast.output import OutputKind, check_output
 from ..shared.lab_options import lab_option, select_lab
 
@@ -27,13 +28,7 @@ Examples:
   mcast capture sw1:p3 --write port.pcap
   mcast capture sw1:p3 --write - | wireshark -k -i -
 """
-_KIND = OutputKind(
-    name="packet capture",
-    starts=tuple(
-        magic.to_bytes(4, order) for magic in (0xA1B2C3D4, 0xA1B23C4D) for order in ("big", "little")
-    ),
-    suffixes=(".pcap",),
-)
+_KIND = OutputKind(name="packet capture written by mcast", starts=(SIGNATURE,), checksum_line=b"")
 _PCAP_HEADER_SIZE = 24
 
 

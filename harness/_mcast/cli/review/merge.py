@@ -13,19 +13,19 @@ from typing import Any
 import click
 
 from _mcast.errors import ExitCode
-from _mcast.output import check_output, is_same_file, write_output
+from _mcast.output import JUNIT, PAGE, check_output, is_same_file, without_earlier_report, write_output
 from _mcast.reporting.html.report import Run, report
-from _mcast.reporting.html.target import PAGE
 from _mcast.reporting.results import Result
 from _mcast.reporting.text.assumptions import overview
 from _mcast.testing.sharding import durations
-from _mcast.testing.sharding.junit import KIND, junit
+from _mcast.testing.sharding.junit import junit
 from _mcast.testing.sharding.merge import MergedResults, merge
 from _mcast.testing.sharding.record import NAME, RunResult, files
 from _mcast.testing.sharding.search import Search, search
 from _mcast.text import abbreviate
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
+from ..shared.reports import ReportPath
 from ..shared.results import format_counts, most_severe
 
 _HELP = """Merge the results of jobs that ran with --shard into one HTML report and one JUnit file.
@@ -55,7 +55,7 @@ Examples:
     required=True,
     type=click.Path(exists=True, file_okay=False, path_type=Path),
 )
-@common.output_option(help="HTML report to write. Defaults to report.html in DIR.")
+@common.output_option(type=ReportPath(PAGE), help="HTML report to write. Defaults to report.html in DIR.")
 @common.junit_option("xml", help="JUnit file to write. Defaults to junit.xml in DIR.")
 @click.option(
     "--durations",
@@ -80,6 +80,8 @@ def command(
 ) -> ExitCode:
     """Merge the shard results in the given folders."""
     page, xml = output or beside(folders, "report.html"), xml or beside(folders, "junit.xml")
+    for file, kind in ((page, PAGE), (xml, JUNIT)):
+        click.get_current_context().with_resource(without_earlier_report(file, kind))
     found = search(folders)
     _check_outputs(
         page, xml, durations_file, [*found.files, *(p for top in folders for p in run_inputs(top))]
@@ -101,7 +103,7 @@ def command(
     )
     runs = [*_errors(found.unusable), *merged.ran]
     write_output(page, report(list(map(_for_page, runs))), PAGE, option="-o")
-    write_output(xml, junit(runs), KIND, option="--junit")
+    write_output(xml, junit(runs), JUNIT, option="--junit")
     code = most_severe(merged.exit_codes)
     if wants_json:
         click.echo(json.dumps(_as_data(merged, code) | {"report": str(page), "junit": str(xml)}, indent=2))
@@ -135,7 +137,7 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
                 f"{first} and {option} both point to {file}; use a separate file for each option"
             )
     check_output(page, PAGE, inputs=inputs, option="-o")
-    check_output(xml, KIND, inputs=inputs, option="--junit")
+    check_output(xml, JUNIT, inputs=inputs, option="--junit")
     if durations_file is not None and any(is_same_file(durations_file, file) for file in inputs):
         raise click.UsageError(
             f"--durations: {durations_file} is an input of this command; choose another file"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterator
 from dataclasses import replace
@@ -13,17 +14,17 @@ import click
 from _mcast.engine.runner.attempts import is_superseded
 from _mcast.engine.runner.folder import RECORDS
 from _mcast.errors import ExitCode, ScenarioError
-from _mcast.output import check_output, write_output
+from _mcast.output import PAGE, check_output, without_earlier_report, write_output
 from _mcast.reporting.html.grid import result_of
 from _mcast.reporting.html.masking import Mask
 from _mcast.reporting.html.report import Run, customer_report, report
-from _mcast.reporting.html.target import PAGE
 from _mcast.reporting.results import load_test_result
 from _mcast.review.stored_runs import folders, load
 from _mcast.site_tools import advice_for, declared_advice
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
 from ..shared.progress import ProgressLine
+from ..shared.reports import ReportPath, discard_earlier_reports
 
 _MERGE = "merge"
 _MAX_IN_MEMORY = 2
@@ -65,6 +66,8 @@ class _Report(click.Command):
 
         if any(folders(Path(_MERGE))) and not merge.has_records(map(Path, args[1:])):
             return super().make_context(info_name, args, parent, **extra)
+        if parent is not None:
+            discard_earlier_reports(parent, merge.command, args[1:])
         return merge.command.make_context(f"{info_name} {_MERGE}", args[1:], parent, **extra)
 
 
@@ -76,7 +79,9 @@ class _Report(click.Command):
     required=True,
     type=click.Path(exists=True, file_okay=False, path_type=Path),
 )
-@common.output_option(help="File to write. Defaults to report.html in the folder that contains the runs.")
+@common.output_option(
+    type=ReportPath(PAGE), help="File to write. Defaults to report.html in the folder that contains the runs."
+)
 @click.option(
     "--reader",
     "--for",
@@ -93,6 +98,7 @@ class _Report(click.Command):
 def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask: bool) -> ExitCode:
     """Write an HTML report for the given run folders."""
     file = output or beside(runs, "report.html")
+    click.get_current_context().with_resource(without_earlier_report(file, PAGE))
     check_output(file, PAGE, inputs=(path for run in runs for path in run_inputs(run)), option="-o")
     mask = Mask() if wants_mask else None
     found = tuple(_loaded(runs, mask))
@@ -117,6 +123,9 @@ def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
 def _current_folders(runs: tuple[Path, ...]) -> Iterator[Path]:
     """Yield the run folders to report. A superseded attempt is included only if the user named its folder."""
     for run in runs:
+        for entry in run.iterdir():
+            if entry.is_dir() and not os.access(entry, os.R_OK):
+                click.echo(f"skipping {entry}: only its owner can read it", err=True)
         for folder in folders(run):
             if folder in runs or not is_superseded(folder):
                 yield folder

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -12,7 +13,7 @@ import click
 from _mcast.engine.runner import plan_file
 from _mcast.engine.runner.folder import PLAN
 from _mcast.errors import ExitCode, HostError
-from _mcast.output import OutputKind, write_output
+from _mcast.output import MARKUP_COMMENT, OutputKind, write_output
 from _mcast.plan.types.model import Plan
 from _mcast.reporting.diagram.drawio import drawio
 from _mcast.reporting.diagram.graphviz import dot
@@ -40,9 +41,9 @@ Examples:
 """
 _WRITERS = {"svg": svg, "dot": dot, "drawio": drawio}
 _KIND = OutputKind(
-    name="diagram",
+    name="diagram written by mcast",
     starts=(b"<svg", b"<mxfile", b"graph network {"),
-    suffixes=tuple(f".{form}" for form in _WRITERS),
+    checksum_line=MARKUP_COMMENT,
 )
 _STDOUT = Path("-")
 
@@ -71,8 +72,9 @@ def command(file: str, output: Path, form: str | None, at: float | None) -> Exit
     if output == _STDOUT:
         click.echo(text, nl=False)
         return ExitCode.PASSED
+    kind = replace(_KIND, checksum_line=b"// %b") if form == "dot" else _KIND
     try:
-        write_output(output, text, _KIND, inputs=run_inputs(split(file)[0]), option="-o")
+        write_output(output, text, kind, inputs=run_inputs(split(file)[0]), option="-o")
     except HostError as error:
         raise click.BadParameter(str(error), param_hint="-o") from error
     click.echo(f"{output}: wrote the network diagram of {plan.name}", err=True)

@@ -8,19 +8,12 @@ from pathlib import Path
 from _mcast.engine.runner.backends import requested
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import ExitCode
-from _mcast.output import check_output, write_output
+from _mcast.output import JUNIT, write_output
 from _mcast.reporting.html.grid import result_of
 from _mcast.reporting.text.outcomes import text
 from _mcast.testing.sharding.durations import name_of
-from _mcast.testing.sharding.junit import KIND, junit
+from _mcast.testing.sharding.junit import junit
 from _mcast.testing.sharding.record import RunResult
-
-_OPTION = "--junit"
-
-
-def check_junit(file: Path) -> None:
-    """Raise HostError if the JUnit output path names an existing file that is not a JUnit report."""
-    check_output(file, KIND, option=_OPTION)
 
 
 def write_junit(outcomes: Iterable[Outcome], backend: str | None, file: Path) -> None:
@@ -35,4 +28,4 @@ def write_junit(outcomes: Iterable[Outcome], backend: str | None, file: Path) ->
         )
         for outcome in outcomes
     ]
-    write_output(file, junit(cases), KIND, option=_OPTION)
+    write_output(file, junit(cases), JUNIT, option="--junit")

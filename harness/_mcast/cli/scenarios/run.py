@@ -24,7 +24,7 @@ from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import order_backends
 from _mcast.errors import ExitCode
 from _mcast.net.sockets.termination_signals import signals_blocked
-from _mcast.output import check_output, write_output
+from _mcast.output import JUNIT, PAGE, check_output, write_output
 from _mcast.review.assess import Audit
 from _mcast.review.runs import Runs
 from _mcast.site_tools import declared_advice
@@ -60,24 +60,6 @@ Examples:
 """
 
 
-def _check_html_option(_context: click.Context, _option: click.Parameter, html: Path | None) -> Path | None:
-    """Reject the ``--html`` option before any run starts if the output file cannot be written."""
-    if html is not None:
-        from _mcast.reporting.html.target import PAGE  # noqa: PLC0415  needed only with --html
-
-        check_output(html, PAGE, option="--html")
-    return html
-
-
-def _check_junit_option(_context: click.Context, _option: click.Parameter, file: Path | None) -> Path | None:
-    """Reject the ``--junit`` option before any run starts if the output file cannot be written."""
-    if file is not None:
-        from .junit import check_junit  # noqa: PLC0415  needed only with --junit
-
-        check_junit(file)
-    return file
-
-
 @click.command(name="run", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
 @common.variant_option()
@@ -101,8 +83,8 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     help="Capture the traffic on this port. Can be repeated.",
 )
 @common.folder_option(default=DEFAULT_PARENT, show_default=True)
-@common.html_option(callback=_check_html_option)
-@common.junit_option(callback=_check_junit_option)
+@common.html_option()
+@common.junit_option()
 @click.option(
     "--shard",
     metavar="NUMBER/TOTAL",
@@ -170,6 +152,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
 ) -> ExitCode:
     """Run the selected variants."""
     quiet = common.is_quiet()
+    _check_reports(html, junit)
     for option, name in (("--backend", backend), ("--compare", compare or None)):
         if name is not None and not backends.is_selectable(name):
             raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)
@@ -247,6 +230,13 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     return ended if chosen else ExitCode.PASSED
 
 
+def _check_reports(html: Path | None, junit: Path | None) -> None:
+    """Raise HostError before any run starts if a report cannot be written."""
+    for option, file, kind in (("--html", html, PAGE), ("--junit", junit, JUNIT)):
+        if file is not None:
+            check_output(file, kind, option=option)
+
+
 def _announce_long_run(
     requests: Iterable[RunRequest], files: tuple[str, ...], *, allow_programs: bool
 ) -> None:
@@ -279,8 +269,7 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
 def _write_page(html: Path | None, results: Results) -> None:
     """Write the HTML report, if one was requested."""
     if html is not None:
-        from _mcast.reporting.html.report import report_for_outcomes  # noqa: PLC0415
-        from _mcast.reporting.html.target import PAGE  # noqa: PLC0415  needed only with --html
+        from _mcast.reporting.html.report import report_for_outcomes  # noqa: PLC0415  needed only with --html
 
         write_output(html, report_for_outcomes(results.outcomes, declared_advice), PAGE, option="--html")
         click.echo(f"report: {html}", err=True)

@@ -7,6 +7,9 @@ from pathlib import Path
 
 import click
 
+from _mcast.output import JUNIT, MARKDOWN, PAGE
+from .reports import ReportPath
+
 QUIET = "mcast.is_quiet"
 """The key in the context's ``meta`` that stores ``--quiet``."""
 OUTPUT_FILE = click.Path(dir_okay=False, path_type=Path)
@@ -49,10 +52,15 @@ strict_option = partial(
     help="Exit with code 7 if a result passes but depends on assumptions.",
 )
 output_option = partial(click.option, "-o", "--output", type=OUTPUT_FILE)
-html_option = partial(click.option, "--html", type=OUTPUT_FILE, help="Write the result as an HTML page.")
-junit_option = partial(click.option, "--junit", type=OUTPUT_FILE, help="Write the result as a JUnit file.")
+html_option = partial(click.option, "--html", type=ReportPath(PAGE), help="Write the result as an HTML page.")
+junit_option = partial(
+    click.option, "--junit", type=ReportPath(JUNIT), help="Write the result as a JUnit file."
+)
 markdown_option = partial(
-    click.option, "--markdown", type=OUTPUT_FILE, help="Write the result as Markdown for a pull request."
+    click.option,
+    "--markdown",
+    type=ReportPath(MARKDOWN),
+    help="Write the result as Markdown for a pull request.",
 )
 write_scenario_option = partial(click.option, "--write-scenario", "--scenario", "scenario", type=OUTPUT_FILE)
 variant_option = partial(

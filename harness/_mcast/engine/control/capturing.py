@@ -58,7 +58,7 @@ def as_pcap(file: BinaryIO) -> Write:
 
     The callback flushes the file after each frame, so that the output can be read through a pipe.
     """
-    writer = PcapWriter(file)
+    writer = PcapWriter(file, is_signed=True)
     file.flush()
 
     def write(frame: Frame, at_s: float) -> None:

@@ -22,6 +22,10 @@ _SNAP_LENGTH = 262144
 _LINKTYPE_ETHERNET = 1
 _FILE = "IHHiIII"
 _RECORD = "IIII"
+_WRITER = int.from_bytes(b"mcst", "little")
+"""The second reserved field of a signed capture. Readers ignore it, and editors reset it."""
+SIGNATURE = struct.pack("<IHHiI", _MAGIC[10**9], *_VERSION, 0, _WRITER)
+"""The first bytes of a signed capture with nanosecond timestamps."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,12 +39,13 @@ class PcapRecord:
 class PcapWriter:
     """Writes frames to a binary file, in the order in which they are given."""
 
-    def __init__(self, file: BinaryIO, *, nanoseconds: bool = True) -> None:
+    def __init__(self, file: BinaryIO, *, nanoseconds: bool = True, is_signed: bool = False) -> None:
         self._file = file
         self._units = 10**9 if nanoseconds else 10**6
         self._record = struct.Struct("<" + _RECORD)
+        writer = _WRITER if is_signed else 0
         head = struct.pack(
-            "<" + _FILE, _MAGIC[self._units], *_VERSION, 0, 0, _SNAP_LENGTH, _LINKTYPE_ETHERNET
+            "<" + _FILE, _MAGIC[self._units], *_VERSION, 0, writer, _SNAP_LENGTH, _LINKTYPE_ETHERNET
         )
         file.write(head)
 

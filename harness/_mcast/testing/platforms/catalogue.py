@@ -13,7 +13,7 @@ from string import Template
 
 from _mcast.engine.common.base import Backend
 from _mcast.errors import Problem, ScenarioError
-from _mcast.output import write_output
+from _mcast.output import SCENARIO, write_output
 from _mcast.plan.build import build_all
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.profiles import Profile
@@ -65,7 +65,7 @@ def write_scenario(situation: Situation, profile: Profile, reference: str, folde
         longer=f"{ages_s + _MARGIN_S + _LAST_QUERY_BY_S:g}s",
     )
     path = folder / f"{profile.name}-{situation.name}.scenario.yaml"
-    write_output(path, text, inputs=[Path(reference)])
+    write_output(path, text, SCENARIO, inputs=[Path(reference)], option="--keep")
     return path
 
 

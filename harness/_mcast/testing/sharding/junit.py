@@ -10,11 +10,9 @@ import re
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree as ET
 
-from _mcast.output import OutputKind
 from _mcast.reporting.text.assumptions import block
 from .record import RunResult
 
-KIND = OutputKind(name="JUnit file", mark="<testsuite", starts=(b"<",))
 _ELEMENTS = {
     "failed": "failure",
     "inconclusive": "failure",

@@ -21,8 +21,7 @@ from _mcast.cli.shared.selection import variants
 from _mcast.cli.shared.value_types import Duration
 from _mcast.engine.runner.folder import DEFAULT_PARENT, make_parent
 from _mcast.errors import ExitCode, write_error
-from _mcast.output import OutputKind, check_output, check_output_folder, write_output
-from _mcast.reporting.html.target import PAGE
+from _mcast.output import PAGE, OutputKind, check_output, check_output_folder, write_output
 from _mcast.scenario.file_names import SUFFIX, scenario_stem
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.variant_merging import BASE
@@ -130,7 +129,8 @@ def command(  # noqa: PLR0913  one parameter per option
         finally:
             line.clear()
     result = _without_temporary_paths(result)
-    commands = _write_scenarios(result, folder or _default_folder(variant), [*inputs, variant.file])
+    kind = _SCENARIO if folder else replace(_SCENARIO, unedited_starts=(b"#",))  # .harness belongs to mcast
+    commands = _write_scenarios(result, folder or _default_folder(variant), kind, [*inputs, variant.file])
     report = Report(result=result, commands=commands)
     if wants_json or form == "json":
         click.echo(json.dumps(format_data(report), indent=2))
@@ -162,7 +162,9 @@ def _default_folder(variant: LoadedVariant) -> Path:
     return DEFAULT_PARENT / "audit" / re.sub(r"[^\w.-]+", "-", name)
 
 
-def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> tuple[str, ...]:
+def _write_scenarios(
+    result: AuditResult, folder: Path, kind: OutputKind, inputs: list[Path]
+) -> tuple[str, ...]:
     """Write the scenario of each finding, and return the command that runs it, or "" if it has none."""
     commands = []
     for finding in result.findings:
@@ -172,7 +174,7 @@ def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> t
         except OSError as error:
             raise write_error(folder, error, option="--write-scenarios DIR") from error
         if text := finding.scenario:
-            write_output(path, text, _SCENARIO, inputs=inputs, option="--write-scenarios")
+            write_output(path, text, kind, inputs=inputs, option="--write-scenarios")
         else:
             common.report_unwritten(path, "scenario", "no expectation can express the predicted effect")
         commands.append(shlex.join(("mcast", "run", path.as_posix())) if text else "")

@@ -10,12 +10,10 @@ from typing import TYPE_CHECKING
 
 from _mcast.assumptions import Assumption, summarize
 from _mcast.errors import ExitCode
-from _mcast.output import OutputKind
-from _mcast.reporting.html.target import PAGE
 from _mcast.reporting.html.templating import render_template
 from _mcast.reporting.results import Result
 from _mcast.terminal import MAX_PROSE_WIDTH
-from _mcast.testing.sharding.junit import KIND, junit
+from _mcast.testing.sharding.junit import junit
 from _mcast.testing.sharding.record import RunResult
 from _mcast_site.changes.change_check.line_diff import Unverified
 from _mcast_site.changes.change_check.listings import describe_change, location
@@ -26,8 +24,6 @@ from _mcast_site.changes.needs.delivery import Health
 if TYPE_CHECKING:
     from _mcast_site.rollouts.rehearsal.result import Rehearsal
 
-MARKDOWN = OutputKind(name="Markdown report written by mcast", starts=(b"<!-- mcast ",))
-HTML, JUNIT = PAGE, KIND
 _NEED_ORDER = (Health.BROKEN, Health.DEGRADED, Health.UNKNOWN, None, Health.HEALTHY)
 """The order of the needs on a page, by their state after the change. None means no longer needed."""
 _MAX_MARKDOWN = 60_000

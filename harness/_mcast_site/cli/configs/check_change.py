@@ -20,6 +20,7 @@ from _mcast.engine.runner.events import PhaseEntered
 from _mcast.engine.runner.sensitivity import alternatives_limit
 from _mcast.errors import ExitCode
 from _mcast.image_sources import SYNTAX as IMAGE_SYNTAX
+from _mcast.output import JUNIT, MARKDOWN, PAGE
 from _mcast.terminal import fit_terminal
 from .change_options import (
     ReportFile,
@@ -209,8 +210,8 @@ def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     from . import change_formats as formats  # noqa: PLC0415  slow to import
 
     choices = (
-        ("--markdown", markdown, formats.MARKDOWN, formats.format_markdown),
-        ("--junit", junit, formats.JUNIT, formats.format_junit),
-        ("--html", html, formats.HTML, formats.format_html),
+        ("--markdown", markdown, MARKDOWN, formats.format_markdown),
+        ("--junit", junit, JUNIT, formats.format_junit),
+        ("--html", html, PAGE, formats.format_html),
     )
     return [ReportFile(option, path, kind, write) for option, path, kind, write in choices if path]

@@ -50,7 +50,13 @@ from _mcast_site.model.names import source_device
 from _mcast_site.site_options import SiteOptions
 from ..shared.site_options import site_options
 
-_JSON = OutputKind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
+_JSON = OutputKind(
+    name="JSON file from mcast import",
+    starts=(b"[",),
+    mark='"platform"',
+    checksum_line=b'    "checksum": "%b",',
+    checksum_after=2,  # the first key of the first device
+)
 _LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in LineStatus}
 
 _EXAMPLES = """Create a scenario from switch and cluster configurations.

@@ -16,7 +16,7 @@ from _mcast.cli.shared.bundled import InputPath
 from _mcast.cli.shared.progress import ProgressLine, announce
 from _mcast.cli.shared.value_types import Duration
 from _mcast.errors import ExitCode, HarnessError
-from _mcast.output import check_output_folder
+from _mcast.output import JUNIT, MARKDOWN, PAGE, check_output_folder
 from _mcast.scenario.file_names import SUFFIXES
 from _mcast.terminal import terminal_width
 from ..shared.site_options import site_options
@@ -220,9 +220,9 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     from . import change_formats as formats  # noqa: PLC0415  slow to import
 
     choices = (
-        ("--markdown", markdown, formats.MARKDOWN, formats.format_rehearsal_markdown),
-        ("--junit", junit, formats.JUNIT, formats.format_rehearsal_junit),
-        ("--html", html, formats.HTML, format_page),
+        ("--markdown", markdown, MARKDOWN, formats.format_rehearsal_markdown),
+        ("--junit", junit, JUNIT, formats.format_rehearsal_junit),
+        ("--html", html, PAGE, format_page),
     )
     return [ReportFile(option, path, kind, write) for option, path, kind, write in choices if path]
 

@@ -17,8 +17,7 @@ from _mcast.cli.shared.notices import REPLICA_LIMITS, note_missing_kernel, show_
 from _mcast.cli.shared.progress import ProgressLine
 from _mcast.cli.shared.value_types import Duration
 from _mcast.errors import ExitCode
-from _mcast.output import check_output, check_output_folder, is_same_file, write_output
-from _mcast.reporting.html.target import PAGE
+from _mcast.output import PAGE, check_output, check_output_folder, is_same_file, write_output
 from _mcast.scenario.file_names import SUFFIX, SUFFIXES
 from _mcast_site.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
 from _mcast_site.case.presentation.text import case_lines

@@ -22,7 +22,7 @@ Examples:
   scp mcast-tools.pyz node1: && ssh node1 python3 mcast-tools.pyz omping node1 node2 node3
 """
 
-_KIND = OutputKind(name="probe tool archive", starts=(SHEBANG + b"PK",), suffixes=(".pyz",))
+_KIND = OutputKind(name="probe tool archive", starts=(SHEBANG,), checksum_after=1)
 
 
 @click.command(name="tools", help=_EXAMPLES)

@@ -9,7 +9,7 @@ import pytest
 
 from _mcast.cli import execute
 from _mcast.errors import ExitCode
-from _mcast.output import OverwriteError
+from _mcast.output import JUNIT, MARKDOWN, OverwriteError, write_output
 from _mcast_site.changes.change_check.gate import ChangeCheck
 from _mcast_site.cli.configs.change_formats import format_rehearsal_junit
 from _mcast_site.rollouts.rehearsal import workflow
@@ -52,8 +52,8 @@ def as_if_rehearsed(**options):
 )
 def test_result_that_is_not_a_pass_replaces_passing_reports(arguments, exit_code, status, monkeypatch):
     monkeypatch.setattr(workflow, "has_corosync", lambda: False)
-    Path("report.xml").write_text('<testsuite><testcase name="result"/></testsuite>')
-    Path("report.md").write_text("<!-- mcast rehearse -->\n### Rollout rehearsal: passed\n")
+    write_output(Path("report.xml"), '<testsuites name="mcast"><testcase name="result"/></testsuites>', JUNIT)
+    write_output(Path("report.md"), "<!-- mcast rehearse -->\n### Rollout rehearsal: passed\n", MARKDOWN)
 
     assert execute([*arguments, *REPORTS]) is exit_code
 
