@@ -19,7 +19,7 @@ from ..engine.runner.folder import DEFAULT_PARENT
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.predict import Prediction
 from ..errors import ArgumentError, Problem, ScenarioError, write_error
-from ..files import write_atomically
+from ..output import SCENARIO, write_output
 from ..plan.build import build
 from ..plan.types.model import Plan
 from ..scenario.file_names import SUFFIX
@@ -59,7 +59,8 @@ def scenario_from_data(
 
     The scenario is written to ``path``, or to a temporary file that is removed when Python exits, so that
     errors and replay commands can refer to it. Relative paths in the scenario are resolved from that file.
-    Raises ScenarioError, ArgumentError or HostError.
+    An existing file is replaced only if it is an unedited earlier output. Raises ScenarioError,
+    ArgumentError or HostError.
     """
     import yaml  # noqa: PLC0415  needed only for Python data
 
@@ -85,9 +86,9 @@ def store_scenario(text: str, variant: str | None, path: FilePath | None) -> Loa
     """Write the text of a scenario to ``path`` or to a temporary file, and load it."""
     try:
         file = Path(path or Path(tempfile.mkdtemp(dir=_temporary_folder().name), f"generated{SUFFIX}"))
-        write_atomically(file, text)
     except OSError as error:
-        raise write_error(path or "a temporary file", error, option="the path argument") from error
+        raise write_error("a temporary file", error, option="the path argument") from error
+    write_output(file, text, SCENARIO, option="the path argument")
     return load_scenario(file, variant)
 
 
