@@ -129,16 +129,17 @@ def redact_command(arguments: Iterable[str]) -> list[str]:
         is_option = argument.startswith("-")
         if is_secret:
             redacted.append(HIDDEN)
-        elif is_option and (name := argument.partition("="))[1] and _names_secret(name[0]):
+        elif is_option and (name := argument.partition("="))[1] and names_secret(name[0]):
             redacted.append(f"{name[0]}={HIDDEN}")
         else:
             redacted.append(argument if _PLAIN_ARGUMENT.fullmatch(argument) else redact(f" {argument}")[1:])
-        is_secret = not is_secret and is_option and "=" not in argument and _names_secret(argument)
+        is_secret = not is_secret and is_option and "=" not in argument and names_secret(argument)
     return redacted
 
 
-def _names_secret(option: str) -> bool:
-    return "token" in option.lower() or any(map(is_keyword, WORD.finditer(option)))
+def names_secret(name: str) -> bool:
+    """Return whether the name of an option or a variable indicates that its value is a secret."""
+    return "token" in name.lower() or any(map(is_keyword, WORD.finditer(name)))
 
 
 def redact_lines(lines: Iterable[str]) -> list[str]:

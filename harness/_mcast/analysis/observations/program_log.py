@@ -90,7 +90,9 @@ def find_output(
     compiled = re.compile(pattern)
     for execution in executions:
         for line in execution.output:
-            if from_s <= line.at_s <= until_s and compiled.search(line.text):
+            if from_s <= line.at_s <= until_s and bool(compiled.search(line.text)) != (
+                pattern in line.inverted
+            ):
                 yield line
 
 
@@ -132,9 +134,12 @@ def _without_repetitions(executions: Sequence[Execution]) -> list[Execution]:
 
 
 def _describe_execution(execution: Execution, focus: Collection[ProgramOutput]) -> Iterator[str]:
+    from _mcast.secrets import hide_known_secrets  # noqa: PLC0415  slow to import
+
     started, exited, lines = execution.started, execution.exited, execution.lines
     state = "running" if exited is None else f"exited with {format_status(exited.status)}"
-    yield f"{started.program} on {started.host} ({state}): {replace_unprintable(started.command)}"
+    command = replace_unprintable(hide_known_secrets(started.command))
+    yield f"{started.program} on {started.host} ({state}): {command}"
     if not lines:
         yield "  no output"
     last = max(len(lines) - _LAST_LINES, 0)
@@ -152,10 +157,11 @@ def _timed(at_s: float, text: str) -> str:
 
 def format_output(line: str) -> str:
     """Truncate a line of output for a report, and remove control characters and secrets from it."""
-    from _mcast.secrets import redact  # noqa: PLC0415  slow to import
+    from _mcast.secrets import hide_known_secrets, redact  # noqa: PLC0415  slow to import
 
     # Secrets are removed first, because a truncated secret is no longer recognisable.
-    text = redact(replace_unprintable(strip_sequences(line)), has_comments=False)
+    text = hide_known_secrets(strip_sequences(line), is_fragment=True)
+    text = redact(replace_unprintable(text), has_comments=False)
     return text if len(text) <= _WIDTH else f"{text[:_WIDTH]}..."
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+MAX_LINE_LENGTH = 1 << 16
+"""The number of characters after which a line without a newline is split on a terminal."""
 OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
 KILLED_BY_RESET = "was killed by a reset of its node"
 KILLED_WITH_PROCESS_1 = "was killed by the exit of its node's process 1"
@@ -30,12 +32,14 @@ class ProgramOutput(ProgramRecord):
     """A line of output from a user program.
 
     A ``partial`` line has no newline yet. The next record of the same stream repeats and continues its text.
-    ``stderr`` is set only if the program's two output streams are separate.
+    ``stderr`` is set only if the program's two output streams are separate. In a stored record, secrets are
+    hidden, and ``inverted`` lists the expectations' patterns that had the opposite result on the real text.
     """
 
     text: str
     partial: bool = False
     stderr: bool = False
+    inverted: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

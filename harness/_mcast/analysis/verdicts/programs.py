@@ -9,6 +9,7 @@ from itertools import islice
 
 from _mcast.plan.types.model import ActionKind, ExpectProgram
 from _mcast.plan.types.programs import ProgramCheck, ProgramOperation
+from _mcast.secrets import hide_known_secrets
 from ..observations.history import History
 from ..observations.phrases import format_time, names
 from ..observations.program_log import Execution, describe_activity, find_output, format_output, format_status
@@ -126,9 +127,10 @@ def _is_unexpected(history: History, exited: ProgramExited) -> bool:
 
 
 def _describe(expectation: ExpectProgram) -> str:
+    pattern = hide_known_secrets(expectation.pattern)
     what = {
-        ProgramCheck.PRINTS: f'a line that matches "{expectation.pattern}"',
-        ProgramCheck.NEVER_PRINTS: f'no line that matches "{expectation.pattern}"',
+        ProgramCheck.PRINTS: f'a line that matches "{pattern}"',
+        ProgramCheck.NEVER_PRINTS: f'no line that matches "{pattern}"',
         ProgramCheck.EXITS: f"an exit with {format_status(expectation.status)}",
         ProgramCheck.KEEPS_RUNNING: "no unexpected exit",
     }[expectation.check]

@@ -48,6 +48,8 @@ class ProgramSettings:
     """The shared paths without the host's Python and PATH. A node with an image sees only these paths."""
     scenario_directory: Path | None = None
     """The absolute path of the scenario file's folder, if it may differ from ``directory``."""
+    run_folder: Path | None = None
+    """The run folder of a test, which contains the folders that the test shares with the nodes."""
     package_folders: tuple[PackageFolder, ...] = ()
     """The folders in /run and /var with which a node without an image starts."""
     start_date: date

@@ -3,6 +3,8 @@
 A run locks its folder with flock(2) until the run ends, so concurrent runs never share a folder: the second
 run takes the next free name. An unlocked folder is replaced entirely by a new run of the same variant of the
 same scenario file. A run of a different scenario file with the same file name also takes the next free name.
+
+Only its owner can enter a run folder, because it contains the output of programs and captured traffic.
 """
 
 from __future__ import annotations
@@ -10,6 +12,8 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import sys
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -85,6 +89,16 @@ class RunFolder:
         """The file that contains the run's records."""
         return self.path / RECORDS
 
+    def admit_lab_users(self) -> None:
+        """Let the programs of a test enter the folder as any user, until ``make_private`` is called on it.
+
+        The parent becomes private instead. The lab's nodes see a substitute for the parent.
+        """
+        make_private(self.path.parent)
+        with suppress(OSError):
+            if not self.path.parent.stat().st_mode & 0o077:
+                self.path.chmod(0o755)
+
     def release(self) -> None:
         """Close this process's file descriptor for the folder lock.
 
@@ -139,6 +153,17 @@ def make_parent(parent: Path) -> None:
             ignore_file.write_text("# Created by multicast-harness.\n*\n", encoding="utf-8")
 
 
+def make_private(folder: Path) -> None:
+    """Close a folder to everyone but its owner. Under sudo, the owner is the user who called sudo."""
+    with suppress(OSError):  # FAT has no permissions
+        folder.chmod(0o700)
+        if sys.platform == "linux" and os.environ.get("SUDO_UID", "").isdecimal() and os.geteuid() == 0:
+            from ..netns.linux.userns import has_capabilities  # noqa: PLC0415  needs Linux
+
+            if has_capabilities():  # a lab in a user namespace cannot enter another user's folder
+                os.chown(folder, int(os.environ["SUDO_UID"]), -1, follow_symlinks=False)
+
+
 def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
     """Create and lock an empty run folder.
 
@@ -165,8 +190,10 @@ def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
 def _replace(path: Path, origin: str) -> int | None:
     """Create a new folder at ``path`` and return its lock.
 
-    Return None if the existing folder belongs to another run.
+    Return None if the existing folder belongs to another run or another user.
     """
+    if path.exists() and not os.access(path, os.R_OK):
+        return None
     old = try_lock(path)
     if old is not None:
         try:
@@ -178,7 +205,8 @@ def _replace(path: Path, origin: str) -> int | None:
         finally:
             os.close(old)
     try:
-        path.mkdir()
+        path.mkdir(mode=0o700)
     except FileExistsError:
         return None
+    make_private(path)
     return try_lock(path)

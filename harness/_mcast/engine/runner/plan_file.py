@@ -49,6 +49,10 @@ def dump(plan: Plan, origin: str = "") -> str:
     ``origin`` identifies the scenario file and variant. If it is given, it is written first so that it can be
     read without parsing the whole plan.
     """
+    if plan.programs:
+        from .secret_filter import without_known_secrets  # noqa: PLC0415  slow to import
+
+        plan = without_known_secrets(plan)
     before = {_ORIGIN: origin} if origin else {}
     return json.dumps({**before, **_encode(plan)}, ensure_ascii=False)
 

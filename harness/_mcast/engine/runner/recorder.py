@@ -12,6 +12,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Protocol
@@ -213,6 +214,12 @@ class RunMonitor:
                 from .kernel_features import describe_missing_features  # noqa: PLC0415  only for failures
 
                 missing = describe_missing_features(history)
+            if plan.programs:
+                from .secret_filter import hide_in_expectation  # noqa: PLC0415  slow to import
+
+                verdicts = tuple(
+                    replace(item, expectation=hide_in_expectation(item.expectation)) for item in verdicts
+                )
         return Outcome(
             plan=plan,
             backend=self._backend.name,

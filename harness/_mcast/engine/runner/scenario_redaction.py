@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from _mcast.secrets import HIDDEN, redact, redact_command, redact_file
+from _mcast.secrets import HIDDEN, hide_known_secrets, redact, redact_command, redact_file
 
 _CONFIGURATION = re.compile(r"<cluster[\s>]|<fencedevice|^[ \t]*totem[ \t:]*\{[ \t\r]*$", re.MULTILINE)
 _COMMENT = re.compile(r"#([^\n]*)")
@@ -27,19 +27,22 @@ def redact_scenario(text: str) -> str | None:
 
 
 def _program_secrets(scenario: yaml.Node | None) -> Iterator[tuple[int, str]]:
-    """Yield the end position and the replacement of each program argument and environment value."""
+    """Yield the end position and the replacement of each argument, environment value and output pattern."""
     for part in (scenario, *_values(*_values(scenario, key="variants"))):
+        for expectations in _values(part, key="expect"):
+            for line in _values(*expectations.value, key="line") if expectations.id == "sequence" else ():
+                yield line.end_mark.index, hide_known_secrets(str(line.value))
         for program in _values(*_values(part, key="programs")):
             for value in _values(*_values(program, key="env")):
                 if value.id == "scalar" and not value.tag.endswith(":null"):
                     yield value.end_mark.index, HIDDEN
-            for command in _values(program, key="run"):
+            for command in (*_values(program, key="run"), *_values(program, key="args")):
                 words = (
                     [word for word in command.value if word.id == "scalar"]
                     if command.id == "sequence"
                     else []
                 )
-                redacted = redact_command(word.value for word in words)
+                redacted = redact_command(hide_known_secrets(word.value) for word in words)
                 yield from zip((word.end_mark.index for word in words), redacted, strict=True)
 
 

@@ -5,6 +5,7 @@ The files show the output as an engineer would have seen it on that node, and ``
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 from types import TracebackType
@@ -19,18 +20,26 @@ from _mcast.plan.types.model import Plan
 
 
 class Transcripts:
-    """Passes records to a recorder and also writes tool output to transcript files."""
+    """Passes records to a recorder and also writes tool output to transcript files.
 
-    def __init__(self, recorder: Recorder, folder: Path, plan: Plan) -> None:
+    If the lab ``has_programs``, the secrets of their environment are hidden in all files.
+    """
+
+    def __init__(self, recorder: Recorder, folder: Path, plan: Plan, *, has_programs: bool = False) -> None:
         self.records: list[Record] = []
-        """All records written so far, kept in memory so that evaluation does not have to read the file."""
+        """All records written so far, with the real output of programs, for the evaluation."""
         self._recorder = recorder
         self._folder = folder
         self._names = {tool.number: tool.name for tool in plan.tools}
         self._files: dict[tuple[str, str], TextIO] = {}
-        self._unfinished: dict[tuple[str, str, bool], int] = {}
-        """The length of each partial line that has been written already."""
+        self._unfinished: dict[tuple[str, str, bool], str] = {}
+        """The text of each partial line that has been written already."""
         self._stack = ExitStack()
+        self._hide_secrets: Callable[[Record], Record] = lambda record: record
+        if has_programs or plan.programs or plan.booted_nodes:
+            from .secret_filter import SecretFilter  # noqa: PLC0415  slow to import
+
+            self._hide_secrets = SecretFilter(plan).apply
 
     def __enter__(self) -> Self:
         return self
@@ -45,21 +54,22 @@ class Transcripts:
 
     def write(self, record: Record) -> None:
         """Store one record. Raises HostError if a file cannot be written."""
+        real, record = record, self._hide_secrets(record)
         if isinstance(record, JournalLine):
             self._append("journal", record.host, f"{record.text}\n")
             return
         self._recorder.write(record)
-        self.records.append(record)
+        self.records.append(real)
         if isinstance(record, ToolOutputLine):
             self._append(self._names[record.tool], record.host, f"{record.text}\n")
         elif isinstance(record, ProgramOutput):
             stream = record.program, record.host, record.stderr
-            text = record.text[self._unfinished.pop(stream, 0) :]
+            text = _continuation(self._unfinished.pop(stream, ""), record.text)
             if record.partial:
-                self._unfinished[stream] = len(record.text)
+                self._unfinished[stream] = record.text
             self._append(record.program, record.host, text if record.partial else f"{text}\n")
         elif isinstance(record, ProgramStarted) and self._unfinished.pop(
-            (record.program, record.host, False), 0
+            (record.program, record.host, False), ""
         ):
             self._append(record.program, record.host, "\n")
 
@@ -81,3 +91,10 @@ class Transcripts:
             self._files[name, host].write(text)
         except OSError as error:
             raise write_error(path, error) from error
+
+
+def _continuation(written: str, line: str) -> str:
+    """Return the rest of a partial line. Its written end changes if that was the start of a secret."""
+    while not line.startswith(written):
+        written = written[:-1]
+    return line.removeprefix(written)
