@@ -149,6 +149,12 @@ class PrivateMounts:
             below = (path.relative_to(directory) for path in self._shared if path.is_relative_to(directory))
             self._cover(directory, {path.parts[0] for path in below})
 
+    def bypass_parent(self, directory: Path) -> None:
+        """Let all users reach a host directory in a private parent, whose other entries become hidden."""
+        if image_root.has_all_users() and directory.is_dir() and not self._is_private(directory):
+            self._cover(directory.parent, [directory.name])
+            directory.parent.chmod(0o755)
+
     def add_directory(self, directory: Path) -> None:
         """Make a directory private to the sandbox, creating it if necessary.
 

@@ -5,9 +5,6 @@ from __future__ import annotations
 import codecs
 from collections.abc import Iterator
 
-MAX_LINE_LENGTH = 1 << 16
-"""The number of characters after which a line without a newline is split on a terminal."""
-
 
 class LineSplitter:
     """Decodes one output stream as UTF-8 and splits it at newlines. Invalid bytes are replaced.

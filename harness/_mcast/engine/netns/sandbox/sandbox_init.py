@@ -416,6 +416,8 @@ class _Init:
         if disk.image is not None:
             requested = () if self._settings is None else self._settings.requested
             disk.mounts.enter_image(disk.image.root, requested, disk.system)
+        if self._settings is not None and self._settings.run_folder is not None:
+            disk.mounts.bypass_parent(self._settings.run_folder)
 
     def _add_paths(
         self,

@@ -13,6 +13,7 @@ from functools import partial
 from _mcast.analysis.observations.program_records import (
     KILLED_BY_RESET,
     KILLED_WITH_PROCESS_1,
+    MAX_LINE_LENGTH,
     OUTPUT_LIMIT_EXCEEDED,
     ProgramExited,
     ProgramOutput,
@@ -28,7 +29,7 @@ from _mcast.secrets import redact_command
 from _mcast.terminal import strip_controls
 from ..recording.clock import Clock
 from .node_power import NodePower
-from .output import MAX_LINE_LENGTH, LineSplitter
+from .output import LineSplitter
 
 _READ_SIZE = 1 << 16
 _MAX_DRAIN_READS = 64
