@@ -8,7 +8,7 @@ from dataclasses import replace
 from ..assumptions import AssumptionCode
 from ..scenario.loader import LoadedVariant
 from ..verdict.counterexamples import as_counterexample
-from .resolve.names import DefaultProfileWarning, DoubtfulWarning
+from .resolve.names import DoubtfulWarning, StrictWarning
 from .settings.firewall import PlanWarning
 from .types.model import Plan
 
@@ -24,7 +24,7 @@ def with_warnings(plan: Plan, variant: LoadedVariant, found: Iterable[PlanWarnin
             doubt = AssumptionCode.SCENARIO_WARNING.assumption(
                 file=str(where.file), line=where.line, reason=message, key=".".join(map(str, loc))
             )
-            doubtful.append(doubt if isinstance(warning, DefaultProfileWarning) else as_counterexample(doubt))
+            doubtful.append(doubt if isinstance(warning, StrictWarning) else as_counterexample(doubt))
     return replace(
         plan, warnings=tuple(dict.fromkeys(warnings)), doubtful_warnings=tuple(dict.fromkeys(doubtful))
     )

@@ -14,7 +14,7 @@ from typing import Any
 
 from ..net.protocols.dialect import Dialect
 from ..scenario.loader import LoadedVariant
-from ..scenario.model import Scenario
+from ..scenario.model import Scenario, VariantRole
 from ..scenario.profiles import DataPlane, renamed
 from ..scenario.sections.expectations import Bounds, Deliver, Load, Loss, LossResult, Reports
 from ..scenario.sections.network import Network
@@ -26,7 +26,7 @@ from ..scenario.sections.window import Window
 from ..scenario.source.duration import text as seconds
 from .relevance import depends_on_multicast
 from .resolve.device_names import chassis_of, domain_name
-from .resolve.names import DefaultProfileWarning, DoubtfulWarning, Loc, Names
+from .resolve.names import DoubtfulWarning, Loc, Names, StrictWarning
 from .settings.firewall import PlanWarning
 from .settings.mld import shares_settings
 from .topology.vlans import settings_of
@@ -56,14 +56,20 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     scenario = variant.scenario
     if without_profile := list(_without_a_profile(scenario.network)):
         is_doubtful = depends_on_multicast(plan)
-        yield from map(DefaultProfileWarning._make, without_profile) if is_doubtful else without_profile
+        yield from map(StrictWarning._make, without_profile) if is_doubtful else without_profile
     yield from _renamed(scenario.network)
     yield from _access_vlans_of_trunks(scenario.network)
     yield from _doubtful(_surplus_switches(scenario.network, names))
     yield from _inactive_queriers(scenario, names, plan)
     yield from _duplicate_querier_addresses(scenario.network, names, plan)
-    yield from _doubtful(_limits_without_effect(scenario.network, names, plan))
-    yield from _doubtful(_protocol_mismatches(variant, names, plan))
+    ineffective = (
+        *_limits_without_effect(scenario.network, names, plan),
+        *_protocol_mismatches(variant, names, plan),
+    )
+    # A setting without an effect can be the very fault that a variant reproduces.
+    yield from (
+        map(StrictWarning._make, ineffective) if variant.role is VariantRole.FAULT else _doubtful(ineffective)
+    )
     yield from (
         (("traffic", stream.name, "ttl"), _TTL_ZERO) for stream in plan.streams if stream.is_host_local
     )
@@ -178,13 +184,18 @@ def _inactive_queriers(scenario: Scenario, names: Names, plan: Plan) -> Iterator
                 domain = domain_name(device, vlan)
                 if switches[domain].behaviour[Dialect.IGMP].snooping or {device, domain} & later:
                     continue
-                for settings, loc in settings_of(written, vlan, ("network", section, name)):
+                levels = list(settings_of(written, vlan, ("network", section, name)))
+                is_intended = plan.role == VariantRole.FAULT or any(
+                    item.snooping is False for item, _ in levels
+                )
+                for settings, loc in levels:
                     if settings.querier:
                         message = (
                             f'the querier of {domain} does not run because snooping is off; set "snooping: '
                             'on"'
                         )
-                        yield (*loc, "querier"), message
+                        warning = (*loc, "querier"), message
+                        yield warning if is_intended else DoubtfulWarning._make(warning)
 
 
 def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:

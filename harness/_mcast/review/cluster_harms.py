@@ -13,23 +13,31 @@ from _mcast.analysis.verdicts.availability import Availability, clipped, gaps, m
 from _mcast.analysis.verdicts.cluster_periods import periods_of_state
 from _mcast.analysis.verdicts.fencing import assess_cluster
 from _mcast.analysis.verdicts.model import FencingState
+from _mcast.analysis.verdicts.redundancy import down_links, has_link_records, without_device_vote
 from _mcast.plan.symptoms import states_cluster_harm
 from _mcast.plan.types.model import ExpectCluster, Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
+from _mcast.scenario.model import VariantRole
 from .clusters import cluster_checks, clusters_of, new_ring_s, reports_loss, states_split
 from .continuation import last_change_s
-from .harms import TOLERANCE_S, Harm, HarmKind, Onset, Outage, Period, find_onset, is_unplugged
+from .harms import LASTING_S, TOLERANCE_S, Harm, HarmKind, Onset, Outage, Period, find_onset, is_unplugged
 
 
 def find_cluster_harms(plan: Plan, observed: History) -> Iterator[Harm]:
-    """Yield the lasting harms in ``observed`` that the expectations of a plan do not state."""
+    """Yield the lasting harms in ``observed`` that the expectations of a plan do not state.
+
+    A fix may work around a link or a quorum device that its fault has broken.
+    """
     log = observed.clusters
     for cluster in clusters_of(observed.plan):
         if cluster.stop_s + TOLERANCE_S < plan.duration_s:
             continue
         # Only the first unstated harm of a node is reported, because the others follow from it.
         harmed: set[str] = set()
-        for harm in _find_harms(observed, cluster):
+        harms = list(_find_harms(observed, cluster))
+        if not harms and plan.role != VariantRole.FIX:
+            harms += _find_dead_redundancy(observed, cluster)
+        for harm in harms:
             if harm.node in harmed or (
                 harm.kind is HarmKind.STALL and reports_loss(plan, cluster, harm.node)
             ):
@@ -56,6 +64,8 @@ def states_harm(check: ExpectCluster, harm: Harm, running: Collection[str]) -> b
         return True
     if harm.kind is HarmKind.SPLIT_BRAIN:
         return False
+    if harm.kind in {HarmKind.DEAD_LINK, HarmKind.NO_DEVICE_VOTE}:
+        return check.link_down if harm.kind is HarmKind.DEAD_LINK else check.device_votes is False
     lacks_quorum = check.quorate is not None and harm.node not in check.quorate
     return lacks_quorum or _counts_outage(check, harm)
 
@@ -99,6 +109,22 @@ def _find_harms(observed: History, cluster: PlanCorosync) -> Iterator[Harm]:
         if (onset := find_onset(periods, settled_s=settled_s, end_s=last_s)) is not None:
             kinds = {outage.kind for outage in outages if outage.from_s >= onset.since_s}
             yield harm(HarmKind.NO_QUORUM if HarmKind.NO_QUORUM in kinds else HarmKind.STALL, node, onset)
+
+
+def _find_dead_redundancy(observed: History, cluster: PlanCorosync) -> Iterator[Harm]:
+    """Yield a harm for each node whose redundant link or quorum device has not worked at any time."""
+    end_s, onset = min(cluster.stop_s, observed.plan.duration_s) - TOLERANCE_S, Onset(since_s=0.0)
+    if end_s - max(map(cluster.start_of, cluster.hosts)) < LASTING_S:
+        return
+    if len(cluster.knet.links) > 1 and has_link_records(observed, cluster):
+        for down in down_links(observed, cluster, end_s):
+            changes = observed.tools.knet.link_changes(cluster.number, down.node, down.peer, down.link, end_s)
+            if not any(change.up for change in changes):
+                yield Harm(kind=HarmKind.DEAD_LINK, traffic=cluster.name, node=down.node, onset=onset)
+    for node in without_device_vote(observed, cluster, end_s):
+        reports = observed.clusters.quorum_reports(cluster.number, node) or ()
+        if all(node in without_device_vote(observed, cluster, report.at_s) for report in reports):
+            yield Harm(kind=HarmKind.NO_DEVICE_VOTE, traffic=cluster.name, node=node, onset=onset)
 
 
 def _find_outages(availability: Availability, node: str, since_s: float) -> list[Outage]:

@@ -165,7 +165,7 @@ def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterato
         limit = "" if assessment.is_observed else ", and the run assumes that fenced nodes keep running"
         reason = (
             f"{phrases.listed(nodes)} {verb} be fenced ({max(fenced, key=severity).text}); no expectation "
-            f'states this{limit}; add "fenced" to an expectation about {cluster.name}'
+            f'states this{limit}; repair it, or add "fenced" to an expectation about {cluster.name}'
         )
         where = variant.where(("traffic", cluster.name, "fencing"), key=True)
         yield AssumptionCode.UNEXPECTED_FENCING.assumption(

@@ -39,6 +39,8 @@ class HarmKind(StrEnum):
     NO_QUORUM = "no-quorum"
     STALL = "stall"
     STOPPED = "stopped"
+    DEAD_LINK = "dead-link"
+    NO_DEVICE_VOTE = "no-device-vote"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -15,6 +15,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.judge import evaluate_expectation
+from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.pairs import Pair, select
 from _mcast.analysis.verdicts.phrases import format_time, listed
 from _mcast.assumptions import Assumption, AssumptionCode
@@ -25,6 +27,7 @@ from _mcast.plan.types.model import (
     Expectation,
     ExpectDelivery,
     ExpectMatrix,
+    ExpectReport,
     ExpectSilence,
     ExpectStop,
     Plan,
@@ -43,12 +46,14 @@ _GAP = re.compile(b"\0{3,}")
 """Three or more consecutive lost datagrams. Shorter gaps are the normal result of a lossy link."""
 _MIN_GAP_S = 3.0
 _WORDING = {
-    HarmKind.LOSS: ("{traffic} does not reach {nodes}", '"deliver" or "stops"'),
+    HarmKind.LOSS: ("{traffic} does not reach {nodes}", '"deliver", "stops" or "reports"'),
     HarmKind.SPLIT_BRAIN: ("separate rings of {traffic} have quorum", '"ring"'),
     HarmKind.FENCING: ("{traffic} may fence {nodes}", '"fenced"'),
     HarmKind.NO_QUORUM: ("{traffic} has no working quorum on {nodes}", '"ring" or "quorate"'),
     HarmKind.STALL: ("the ring of {traffic} stalls on {nodes}", '"longest_pause"'),
     HarmKind.STOPPED: ("no node of {traffic} is running", '"quorate"'),
+    HarmKind.DEAD_LINK: ("a kronosnet link of {traffic} is down on {nodes}", '"links"'),
+    HarmKind.NO_DEVICE_VOTE: ("the quorum device of {traffic} gives no vote to {nodes}", '"device_vote"'),
 }
 """The description of each harm, and the keys that state it."""
 
@@ -60,13 +65,12 @@ def find_lasting_harms(
     plan = history.plan
     if variant.role is VariantRole.FAULT:  # it does not claim that the network works
         return
-    if not has_cluster(plan) and not any(stream.cast is Cast.MULTICAST for stream in plan.streams):
-        return
+    has_subject = has_cluster(plan) or any(stream.cast is Cast.MULTICAST for stream in plan.streams)
     observed = history
-    if continuation.until_s > plan.duration_s + TOLERANCE_S:
+    if has_subject and continuation.until_s > plan.duration_s + TOLERANCE_S:
         # If only a lab can evaluate the network, the end of its run is the only evidence.
         observed = continuation.history or history
-    harms = list(_find_losses(plan, observed))
+    harms = [*_find_losses(plan, observed), *_find_probe_losses(history)]
     if has_cluster(plan):
         from .cluster_harms import find_cluster_harms  # noqa: PLC0415  most plans have no cluster
 
@@ -145,6 +149,30 @@ def _find_losses(plan: Plan, observed: History) -> Iterator[Harm]:
             covering = [item for item in plan.expectations if covers(getattr(item, "subject", None), pair)]
             if not any(states_loss(item, pair.sender, pair.receiver, onset, settled_s) for item in covering):
                 yield Harm(kind=HarmKind.LOSS, traffic=stream.name, node=pair.receiver, onset=onset)
+
+
+def _find_probe_losses(history: History) -> Iterator[Harm]:
+    """Yield a harm for each host whose probe tool loses most multicast, if only its unicast is checked."""
+    reports = [item for item in history.plan.expectations if isinstance(item, ExpectReport)]
+    checked = {report.tool for report in reports if report.cast == Cast.MULTICAST.value}
+    for tool in history.plan.tools:
+        report = next((report for report in reports if report.tool == tool.number), None)
+        if report is None or tool.number in checked or tool.program == "corosync":
+            continue
+        for host in report.hosts:
+            most_arrives = ExpectReport(
+                where=report.where,
+                tool=tool.number,
+                cast=Cast.MULTICAST.value,
+                hosts=(host,),
+                peers=report.peers,
+                ended_by_s=report.ended_by_s,
+                loss=(0.0, 0.5),
+            )
+            if evaluate_expectation(history, most_arrives).status is Status.FAILED:
+                yield Harm(
+                    kind=HarmKind.LOSS, traffic=tool.name, node=host, onset=Onset(since_s=tool.start_s)
+                )
 
 
 def member_pairs(history: History, stream: PlanStream) -> tuple[Pair, ...]:

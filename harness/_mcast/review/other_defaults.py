@@ -102,8 +102,10 @@ def find_failing_defaults(outcome: Outcome, history: History, variations: Variat
             with suppress(HarnessError):  # the scenario's own settings can rule the value out
                 line = _failing_line(variations.plan_like(variant.with_profiles(changed)))
                 if line and _keeps_symptom(variant, outcome.review.fault, changed):
-                    effect = f"line {line} fails; measure the default with mcast calibrate, or set the value"
-                    yield other.counterexample(effect, reproduce=_command(other, variations))
+                    command = _command(other, variations)
+                    remedy = "set the value" if command else "state it in a custom profile"
+                    effect = f"line {line} fails; measure the default with mcast calibrate, or {remedy}"
+                    yield other.counterexample(effect, reproduce=command)
                     break
 
 

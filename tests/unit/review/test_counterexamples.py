@@ -57,6 +57,17 @@ RACE = {
 GUESS = {"duration": "400s", "network": network("cisco-catalyst"), "expect": [DELIVERS]}
 LARGE = {"traffic": {"feed": {**STREAM, "size": 1400}}}
 SMALLER = {"traffic": {"feed": {"size": 500}}}
+DEAD_LINK = {
+    "network": {
+        "switches": {name: {"profile": "unmanaged"} for name in ("a", "b", "c")},
+        "nodes": {
+            "n1": {"nics": {"eth0": {"on": "a"}, "eth1": {"on": "b"}}},
+            "n2": {"nics": {"eth0": {"on": "a"}, "eth1": {"on": "c"}}},
+        },
+    },
+    "traffic": {"ha": {**KNET, "corosync": ["n1", "n2"], "links": ["eth0", "eth1"]}},
+    "expect": [{"cluster": "ha", "at": "10s", "ring": "whole"}],
+}
 WITHHELD = {
     "expiry-after-end sw": EXPIRY,
     "random-outcome feed": RACE,
@@ -100,6 +111,24 @@ WITHHELD = {
         "timeline": [{"at": "9s", "link_down": "n3"}],
         "expect": [{"cluster": "ha", "at": "10s", "ring": "whole"}],
     },
+    "scenario-warning network.switches.sw.querier": {
+        "network": network("aruba-cx", querier="on"),
+        "expect": [{**DELIVERS, "until": "10s"}],
+    },
+    "lasting-harm ping/loss": {
+        "network": {
+            **network(),
+            "nodes": network()["nodes"] | rules("-A INPUT -d 224.0.0.0/4 -j DROP")["network"]["nodes"],
+        },
+        "traffic": {"ping": {"omping": "n", "count": 5}},
+        "expect": [{"reports": "ping", "by": "unicast", "loss": {"at_most": "0%"}}],
+    },
+    "lasting-harm ha/dead-link": DEAD_LINK,
+    "lasting-harm ha/no-device-vote": {
+        "network": {**network(), "nodes": network()["nodes"] | rules("-P INPUT DROP")["network"]["nodes"]},
+        "traffic": {"ha": {**KNET, "corosync": ["n1", "n2"], "quorum_device": "n3"}},
+        "expect": [{"cluster": "ha", "at": "10s", "ring": "whole"}],
+    },
     "split-brain ha": {
         "duration": "30s",
         "traffic": {"ha": {**KNET, "corosync": ["n1", "n2"], "two_node": "on"}},
@@ -124,6 +153,21 @@ PASSED = {
         "role": "fault",
         "network": network("juniper-ex"),
         "expect": [{"stops": "feed", "between": ["250s", "270s"]}],
+    },
+    "the scenario states the dead link": {
+        **DEAD_LINK,
+        "expect": [{"cluster": "ha", "at": "10s", "links": "down"}],
+    },
+    "the author has disabled snooping beside a querier": {
+        "network": network("juniper-ex", querier="on", snooping="off"),
+        "expect": [DELIVERS],
+    },
+    "a setting without an effect is the fault": {
+        "role": "fault",
+        "duration": "300s",
+        "network": with_router("rfc-4541") | network("rfc-4541", mld={"snooping": "on"}),
+        "traffic": {"feed": {**STREAM, "group": "ff15::1"}},
+        "expect": [{"stops": "feed", "between": ["240s", "280s"]}],
     },
     "a switch has no profile": {
         "network": {**network(), "switches": {"sw": {}}},

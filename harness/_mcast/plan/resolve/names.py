@@ -34,8 +34,8 @@ class DoubtfulWarning(NamedTuple):
     message: str
 
 
-class DefaultProfileWarning(DoubtfulWarning):
-    """A warning about a switch without a profile. It is not a counterexample, as a bridge may be meant."""
+class StrictWarning(DoubtfulWarning):
+    """A warning that withholds only a strict pass, because its author may well intend the input."""
 
 
 class ErrorCollector:
