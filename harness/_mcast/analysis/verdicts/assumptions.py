@@ -46,7 +46,6 @@ from .defaults.vendor_defaults import Domain, Evaluated
 from .host_load import end_time_s
 from .model import Status, Verdict
 from .paths import networks_until
-from .program_hosts import program_host_assumptions
 from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
@@ -151,7 +150,6 @@ class Selector:
                 self._history, subject, self._fragmented, is_predicted=self._is_predicted
             )
         selected += self._boot_errors()
-        selected += program_host_assumptions(self._history, end_time_s(expectation))
         selected += self._incomplete_signals(end_time_s(expectation))
         return tuple(dict.fromkeys((*selected, *self._bypassed_routers(end_time_s(expectation)))))
 
