@@ -64,7 +64,7 @@ def _measurement(variation: Variation) -> dict[str, object]:
     # A stream is much cheaper than corosync.
     check = "sleep 15; corosync-quorumtool; status=$?; sleep 2; systemctl stop corosync; exit $status"
     return {
-        "traffic": {"feed": {"group": "239.192.0.21", "port": 5405, "rate": rate}},
+        "traffic": {"feed": {"group": "239.192.0.21", "port": 5405, "rate": rate, "receivers": "all"}},
         "programs": {"quorum": {"run": ["sh", "-c", check]}},
         "expect": [
             {"exits": "quorum", "until": "45s"},

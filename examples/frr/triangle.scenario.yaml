@@ -11,22 +11,19 @@ network:
     sender: {on: left, address: 10.1.0.10/24}
     receiver: {on: right, address: 10.3.0.10/24}
   routers:
-    # These routers have only their connected subnets, and send no queries. All routing is left to FRR.
+    # These routers send no queries, and lose their static routes when FRR starts. All routing is left to FRR.
     r1:
-      unicast_routes: off
       querier: off
       nics:
         eth0: {on: left, address: 10.1.0.1/24}
         eth1: {on: sw12, address: 10.12.0.1/24}
         eth2: {on: sw13, address: 10.13.0.1/24}
     r2:
-      unicast_routes: off
       querier: off
       nics:
         eth0: {on: sw12, address: 10.12.0.2/24}
         eth1: {on: sw23, address: 10.23.0.2/24}
     r3:
-      unicast_routes: off
       querier: off
       nics:
         eth0: {on: right, address: 10.3.0.1/24}

@@ -9,15 +9,13 @@ network:
     sender: {on: left, address: 10.1.0.10/24}
     receiver: {on: right, address: 10.2.0.10/24}
   routers:
-    # These routers have only their connected subnets, and send no queries. All routing is left to FRR.
+    # These routers send no queries, and lose their static routes when FRR starts. All routing is left to FRR.
     r1:
-      unicast_routes: off
       querier: off
       nics:
         eth0: {on: left, address: 10.1.0.1/24}
         eth1: {on: transit, address: 10.9.0.1/24}
     r2:
-      unicast_routes: off
       querier: off
       nics:
         eth0: {on: right, address: 10.2.0.1/24}

@@ -25,6 +25,6 @@ expect:
 """
 STREAM_CASES = [
     ("interface_down", "interface_up", [False, False, False, False, False, True, True, True]),
-    ("remove_address", "add_address", [True, False, True, False, False, True, True, True]),
+    ("remove_address", "add_address", [False, False, True, False, False, True, True, True]),
 ]
 """The two steps, and whether each expectation of ``STREAMS`` holds."""

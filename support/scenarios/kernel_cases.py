@@ -65,11 +65,68 @@ KERNEL_CASES = {
         network:
           switches: {sw1: {profile: class-c}}
           routers: {r1: {on: sw1}}
-          bridges: {vmbr0: {bond: {mode: active-backup, on: [sw1, sw1]}}}
-          nodes: {src: {on: sw1}, guest: {on: vmbr0}}
-        traffic: {feed: {group: 239.1.1.1, senders: src, receivers: guest}}
-        timeline: [{at: 50s, link_down: "vmbr0:eno1"}]
+          bridges: {hv-vmbr0: {bond: {mode: active-backup, on: [sw1, sw1]}}}
+          nodes: {src: {on: sw1}, hv: {on: hv-vmbr0}}
+        traffic: {feed: {group: 239.1.1.1, senders: src, receivers: hv}}
+        timeline: [{at: 50s, link_down: "hv-vmbr0:eno1"}]
         expect: [{deliver: feed, from: 55s, result: all}]
+    """,
+    "guest resends no reports after a failover": """
+        duration: 200s
+        network:
+          switches: {sw1: {profile: class-c}}
+          routers: {r1: {on: sw1}}
+          bridges: {hv-vmbr0: {bond: {mode: active-backup, on: [sw1, sw1]}}}
+          nodes: {src: {on: sw1}, hv: {on: hv-vmbr0}, guest: {on: hv-vmbr0}}
+        traffic:
+          feed: {group: 239.1.1.1, senders: src, receivers: guest}
+          own: {group: 239.1.1.2, senders: src, receivers: hv}
+        timeline: [{at: 50s, link_down: "hv-vmbr0:eno1"}]
+        expect:
+          - {deliver: own, from: 55s, result: all}
+          - {deliver: feed, from: 51s, until: 150s, result: none}
+          - {deliver: feed, from: 170s, result: all}
+    """,
+    "restarted bridge with STP blocks its ports": """
+        duration: 60s
+        network:
+          spanning_tree: on
+          switches:
+            br: {count: 3, snooping: off, stp: {mode: stp, forward_delay: 4s, max_age: 6s}}
+          links: chain
+          nodes: {src: {on: br1}, near: {on: br1}, local: {on: br2}, far: {on: br3}}
+        traffic: {feed: {group: 239.1.1.1, senders: src}}
+        timeline: [{at: 30s, restart_switch: br2}]
+        expect:
+          - {deliver: feed, to: near, result: all}
+          - {deliver: feed, to: [local, far], from: 31s, until: 37s, result: none}
+          - {deliver: feed, from: 40s, result: all}
+    """,
+    "loose filter drops IPv4 without an address": """
+        duration: 30s
+        network:
+          switches: {sw1: {profile: unmanaged}}
+          nodes: {src: {on: sw1}, rx: {on: sw1}, unfiltered: {on: sw1, rp_filter: 0}}
+        traffic: {feed: {group: 239.1.1.1, senders: src}, six: {group: "ff15::77", senders: src}}
+        timeline:
+          - {at: 10s, remove_address: rx}
+          - {at: 10s, remove_address: unfiltered}
+          - {at: 20s, add_address: rx}
+        expect:
+          - {deliver: feed, to: rx, from: 11s, until: 19s, result: none}
+          - {deliver: feed, to: rx, from: 21s, result: all}
+          - {deliver: feed, to: unfiltered, result: all}
+          - {deliver: six, result: all}
+    """,
+    "socket joins at most ten sources": """
+        duration: 10s
+        network:
+          switches: {sw1: {profile: unmanaged}}
+          nodes: {src: {count: 11, on: sw1}, rx: {on: sw1}, raised: {on: sw1, igmp_max_msf: 11}}
+        traffic: {feed: {group: 232.1.1.1, senders: src, source_specific: on}}
+        expect:
+          - {deliver: feed, to: rx, result: none}
+          - {deliver: feed, to: [src, raised], result: all}
     """,
     "query of a neighbour counts after power_on": """
         duration: 80s

@@ -21,7 +21,7 @@ network:
 variants:
   quiet: {}
   querier: {network: {switches: {sw1: {querier: on}}}}
-  doubtful: {timeline: [{at: 1s, link_down: n1}]}
+  doubtful: {network: {nodes: {n: {querier: on, firewall: {iptables: ["-A INPUT -p igmp -j DROP"]}}}}}
 """
 HEADER = """
 import pytest
@@ -128,7 +128,7 @@ def test_block():
     pytester = project(BOTH_KINDS + own, variant="doubtful")
     result = pytester.runpytest(NETNS, "--harness-assumptions")
     result.assert_outcomes(passed=4)
-    assert 'ignores the "timeline" section' in result.stdout.str()
+    assert "depends on 2 assumptions" in result.stdout.str()
     pytester.runpytest(NETNS, "--harness-strict").assert_outcomes(passed=1, failed=3)
 
 

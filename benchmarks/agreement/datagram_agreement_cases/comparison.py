@@ -18,7 +18,7 @@ from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import HostError
 from _mcast.plan.build import build_all
-from _mcast.plan.types.model import ActionKind, Plan
+from _mcast.plan.types.model import Plan
 from _mcast.review.repetitions import with_repetitions
 from _mcast.review.runs import Runs
 from _mcast.scenario.profiles import DataPlane
@@ -151,7 +151,7 @@ def _predict_differences(plan: Plan, reference: Deliveries) -> list[Difference]:
     return list(find_differences(_deliveries(History(prediction.records, plan)), reference))
 
 
-def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systematic: bool) -> bool:  # noqa: PLR0911
+def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systematic: bool) -> bool:
     """Return whether an assumption describes a mechanism that can cause a difference of this kind.
 
     The hosts' random delays cannot explain a difference that every seed has. Vendor defaults and the settings
@@ -179,8 +179,6 @@ def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systemat
             return not modes.isdisjoint(_TRANSMIT_BALANCING)
         case AssumptionCode.BOND_HASH | AssumptionCode.BOND_TIMERS | AssumptionCode.LACP_RECOVERY:
             return bool(modes - _TRANSMIT_BALANCING)
-        case AssumptionCode.TREE_RECONVERGENCE:
-            return any(action.kind is ActionKind.RESTART_SWITCH for action in plan.actions)
         case _:
             return False
 

@@ -80,6 +80,9 @@ NOT_DRAWN = {
         "*.Fencing.boot_time",
         "*.Fencing.power_wait",
     ),
+    "The key needs more than ten senders, which support.scenarios.kernel_cases compares.": (
+        "*.Nodes.igmp_max_msf",
+    ),
     "The comparison of backends already counts each duplicate.": ("*.Deliver.duplicates",),
     "The field is a part of a parsed time, and not a key in a file.": ("fields.Moment.step",),
 }

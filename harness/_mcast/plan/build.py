@@ -35,8 +35,8 @@ from .types.model import Action, Cast, Plan
 from .types.outages import find_cluster_stops
 from .workloads.connections import plan_connections
 from .workloads.images import plan_images
-from .workloads.programs import plan_programs
-from .workloads.shared_sockets import check_ports
+from .workloads.programs import plan_programs, program_hosts
+from .workloads.shared_sockets import check_ports, check_source_limits
 from .workloads.tool_runs import ended_by_s, finish_tools, plan_tools
 from .workloads.traffic import NO_END_S, Streams, bulk_times, finish, plan_marks, plan_streams
 
@@ -123,21 +123,23 @@ def build_variants(path: Path, *, text: str | None = None) -> tuple[tuple[Loaded
 
 
 def build(
-    variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant | None = None, receivers: bool = True
+    variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant | None = None, is_test: bool = False
 ) -> Plan:
     """Build the plan for one variant.
 
     If ``ipv6`` is true, IPv6 is planned even if the variant does not use it. If the variant was derived from
     ``origin`` by changing its timeline, the plan has the same VLANs as the plan of ``origin``. If
-    ``receivers`` is false, a host receives multicast only after a ``join`` step. Raises ScenarioError listing
-    all errors.
+    ``is_test`` is true, any host may run programs, so it receives multicast only after a ``join`` step.
+    Raises ScenarioError listing all errors.
     """
     written, variant = variant, with_vxlans(with_direct_cables(variant))
     errors = ErrorCollector(variant)
-    devices = _plan_initial_state(variant, written, origin or variant, errors, ipv6=ipv6)
-    traffic = _plan_traffic(variant, devices, errors, receivers=receivers)
+    devices = _plan_initial_state(variant, written, origin or variant, errors, ipv6=ipv6, is_test=is_test)
+    traffic = _plan_traffic(variant, devices, errors, is_test=is_test)
     steps = _plan_steps(variant, devices, traffic, errors)
-    evaluation = _plan_evaluation(variant, devices.names, traffic.times, steps, errors)
+    evaluation = _plan_evaluation(variant, devices.names, traffic.times, steps, errors, is_test=is_test)
+    errors.raise_all()
+    check_source_limits(steps.network.hosts, evaluation.traffic.tools, errors)
     errors.raise_all()
     plan = _assemble(variant, devices, traffic, steps, evaluation)
     plan = _with_link_loads(plan, variant, devices.names, evaluation.bulk, errors)
@@ -151,9 +153,10 @@ def _plan_initial_state(
     errors: ErrorCollector,
     *,
     ipv6: bool,
+    is_test: bool,
 ) -> _Devices:
     """Plan the network before the first step. ``written`` is the variant without the generated devices."""
-    names, network = _plan_devices(variant, origin, errors, ipv6=ipv6)
+    names, network = _plan_devices(variant, origin, errors, ipv6=ipv6, is_test=is_test)
     states = _plan_states(written, origin, ipv6=ipv6) if len(errors) == 0 else None
     if states is not None:
         names, network = states.initial.names, states.initial.network
@@ -162,13 +165,13 @@ def _plan_initial_state(
 
 
 def _plan_traffic(
-    variant: LoadedVariant, devices: _Devices, errors: ErrorCollector, *, receivers: bool
+    variant: LoadedVariant, devices: _Devices, errors: ErrorCollector, *, is_test: bool
 ) -> _Traffic:
     """Plan the streams, the VXLANs and the tools, which share one sequence of numbers."""
     scenario, names, network = variant.scenario, devices.names, devices.network
     times = TimeResolver(scenario.timeline, errors)
-    streams = plan_streams(scenario.traffic, names, times, errors)
-    if not receivers:
+    streams = plan_streams(scenario.traffic, names, times, errors, program_hosts(variant, names))
+    if is_test:
         streams = tuple(
             replace(stream, receivers=()) if stream.cast is Cast.MULTICAST else stream for stream in streams
         )
@@ -208,7 +211,13 @@ def _plan_steps(
 
 
 def _plan_evaluation(
-    variant: LoadedVariant, names: Names, times: TimeResolver, steps: _Steps, errors: ErrorCollector
+    variant: LoadedVariant,
+    names: Names,
+    times: TimeResolver,
+    steps: _Steps,
+    errors: ErrorCollector,
+    *,
+    is_test: bool,
 ) -> _Evaluation:
     """Plan the duration, and the traffic and the expectations that end with the run."""
     scenario, drafts = variant.scenario, steps.drafts
@@ -216,7 +225,9 @@ def _plan_evaluation(
     expectations.outages = find_cluster_stops(steps.actions)
     expectations.connections = plan_connections(scenario, names, times, errors)
     bulk = bulk_times(scenario.traffic, times, errors)
-    duration_s = _duration_s(variant, drafts, bulk, steps.actions, expectations, errors)
+    # The window of a test's expectation does not extend to the steps that still lie ahead.
+    actions = () if is_test and scenario.expect else steps.actions
+    duration_s = _duration_s(variant, drafts, bulk, actions, expectations, errors)
     streams = finish(drafts.all, duration_s, frozenset(steps.timeline.leavers), names)
     traffic = Streams(streams, finish_tools(drafts.tools, duration_s))
     expected = expectations.read(traffic, frozenset(steps.timeline.joiners), duration_s)
@@ -321,7 +332,12 @@ def _merge_states(states: PlannedStates, at_start: PlannedNetwork) -> NetworkUni
 
 
 def _plan_devices(
-    variant: LoadedVariant, origin: LoadedVariant, errors: ErrorCollector, *, ipv6: bool
+    variant: LoadedVariant,
+    origin: LoadedVariant,
+    errors: ErrorCollector,
+    *,
+    ipv6: bool,
+    is_test: bool = False,
 ) -> tuple[Names, PlannedNetwork]:
     scenario = variant.scenario
     names = read_names(scenario.network, errors)
@@ -331,7 +347,10 @@ def _plan_devices(
 
         model = build_port_model(variant, names, errors, origin)
         names = model.names
-    network = plan_network(scenario.network, names, errors, variant.profiles, model)
+    runs_programs = is_test or bool(origin.scenario.programs)
+    network = plan_network(
+        scenario.network, names, errors, variant.profiles, model, runs_programs=runs_programs
+    )
     if ipv6 or has_ipv6(scenario):
         network = with_ipv6(network, scenario.network, names, errors, variant.profiles)
     return names, network

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator
 
 from ..assumptions import Assumption, AssumptionCode
@@ -14,16 +13,12 @@ from .resolve.device_names import chassis_of
 from .resolve.names import Names
 from .snooping_settings import snooping_configurations
 from .types.bonds import PlanBond
-from .types.model import ActionKind, Audience, Cast, ExpectDelivery, ExpectQueries, Plan, PlanStream, Subject
+from .types.model import Cast, ExpectQueries, Plan, PlanStream
 from .workloads.probe_replies import all_reply_streams
 
 _TREE_QUERIES = (
     "the queries of {} follow the computed spanning tree, but a real Linux bridge restarts them with each "
     'BPDU from the root, and sends none when a port starts forwarding; use a lab with "native: on"'
-)
-_TREE_RESTART = (
-    "the restart of {} only clears its tables, but the STP of a real Linux bridge also blocks all ports for "
-    'twice the forward delay; use "power_off" and "power_on", or a lab with "native: on"'
 )
 _BALANCED_MULTICAST = (
     "the balance-alb bond of {} is assumed to send multicast and MLD on its active member, but Linux uses "
@@ -33,18 +28,9 @@ _OTHER_PATH = (
     "the {mode} bond of {owner} is assumed to use only its active member, but Linux also sends through the "
     "switches of the other members, whose paths this step can affect"
 )
-_GUEST_REPORTS = (
-    "{node} is assumed to resend its reports after a failover of the bond of {bridge}, but Linux does so "
-    'only for the host that has the bridge; set "resend_igmp: 0" for guests, or name the bridge NODE-NAME '
-    "after its host"
-)
 _TRACKED_HOSTS = (
     "the model keeps one source list for each port of {}, but with fast leave, Linux also tracks each host, "
     "and can forward other sources after a record has excluded some"
-)
-_NO_ADDRESS = (
-    "{} is assumed to receive IPv4 multicast while it has no address, but the rp_filter that systemd enables "
-    'drops it; define the interface under "nics" and set "rp_filter"'
 )
 
 
@@ -54,15 +40,12 @@ def kernel_assumptions(variant: LoadedVariant, plan: Plan, names: Names) -> Iter
     if not plan.native_trees:
         with_stp = _bridges_with_stp(variant, plan, names)
         yield from _tree_queries(plan, with_stp, has_multicast=bool(multicast))
-        yield from _tree_restarts(plan, with_stp)
     for bond in plan.bonds:
         if bond.options.mode == BondMode.BALANCE_ALB:
             yield from _balanced_multicast(plan, bond, multicast)
         if bond.options.mode in {BondMode.BALANCE_TLB, BondMode.BALANCE_ALB}:
             yield from _standby_paths(plan, bond)
-    yield from _guest_reports(plan, multicast)
     yield from _fast_leave_with_exclusions(plan)
-    yield from _receivers_without_address(variant, plan, names)
 
 
 def _bridges_with_stp(variant: LoadedVariant, plan: Plan, names: Names) -> set[str]:
@@ -72,20 +55,6 @@ def _bridges_with_stp(variant: LoadedVariant, plan: Plan, names: Names) -> set[s
         if written.lacks_edge_ports:
             found.update(names.several.get(name, (name,)))
     return found & {switch.chassis for switch in plan.switches if switch.platform is DataPlane.LINUX_BRIDGE}
-
-
-def _tree_restarts(plan: Plan, with_stp: set[str]) -> Iterator[Assumption]:
-    powered_on = {(item.at_s, item.target) for item in plan.actions if item.kind is ActionKind.POWER_ON}
-    for action in plan.actions:
-        name = chassis_of(action.target)
-        if (
-            action.kind is ActionKind.RESTART_SWITCH
-            and name in with_stp
-            and (action.at_s, name) not in powered_on
-        ):
-            yield AssumptionCode.TREE_RECONVERGENCE.assumption(
-                file=str(plan.file), line=action.line, reason=_TREE_RESTART.format(name)
-            )
 
 
 def _tree_queries(plan: Plan, with_stp: set[str], *, has_multicast: bool) -> Iterator[Assumption]:
@@ -130,27 +99,6 @@ def _standby_paths(plan: Plan, bond: PlanBond) -> Iterator[Assumption]:
             break
 
 
-def _guest_reports(plan: Plan, multicast: list[PlanStream]) -> Iterator[Assumption]:
-    """Yield an assumption for each bridge whose possible guests resend their reports after a failover."""
-    bonded = {bond.end.device for bond in plan.bonds}
-    snooping = {name for name, config in snooping_configurations(plan) if config.snooping}
-    members = {name for stream in multicast for name in stream.receivers}
-    members.update(action.target for action in plan.actions if action.kind is ActionKind.JOIN)
-    members -= bonded
-    doubted: set[str] = set()
-    for action in plan.actions:
-        if action.kind is not ActionKind.REPORT_AGAIN or action.target not in members:
-            continue
-        host = plan.host(action.target)
-        bridge = chassis_of(host.switch)
-        if host.switch not in bonded or bridge.startswith(f"{host.owner}-") or bridge in doubted:
-            continue
-        if snooping - {host.switch}:
-            doubted.add(bridge)
-            reason = _GUEST_REPORTS.format(node=host.owner, bridge=bridge)
-            yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), line=action.line, reason=reason)
-
-
 def _fast_leave_with_exclusions(plan: Plan) -> Iterator[Assumption]:
     """Yield an assumption for each Linux bridge with fast leave, if a forged record excludes sources."""
     records: list[GroupRecord] = []
@@ -170,41 +118,3 @@ def _fast_leave_with_exclusions(plan: Plan) -> Iterator[Assumption]:
         yield AssumptionCode.MULTICAST_SETTING.assumption(
             file=str(plan.file), reason=_TRACKED_HOSTS.format(name)
         )
-
-
-def _receivers_without_address(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
-    """Yield an assumption for each node that must receive IPv4 multicast while its address is removed."""
-    specified: set[str] = set()
-    for name, node in variant.scenario.network.nodes.items():
-        if node.rp_filter is not None:
-            specified.update(names.several.get(name, (name,)))
-    for index, action in enumerate(plan.actions):
-        if action.kind is not ActionKind.REMOVE_ADDRESS or plan.host(action.target).owner in specified:
-            continue
-        later = (other for other in plan.actions[index:] if other.target == action.target)
-        ends = (other.at_s for other in later if other.kind in {ActionKind.ADD_ADDRESS, ActionKind.BOOT})
-        until_s = next(ends, math.inf)
-        for expectation in plan.expectations:
-            subject = getattr(expectation, "subject", None)
-            if subject is None or (
-                isinstance(expectation, ExpectDelivery) and expectation.loss_at_least == 1
-            ):
-                continue
-            overlaps = subject.from_s < until_s and action.at_s < subject.until_s
-            if overlaps and _checks_socket(plan, subject, action.target):
-                reason = _NO_ADDRESS.format(action.target)
-                yield AssumptionCode.HOST_SETTING.assumption(
-                    file=str(plan.file), line=action.line, reason=reason
-                )
-
-
-def _checks_socket(plan: Plan, subject: Subject, host: str) -> bool:
-    """Return whether an expectation checks the IPv4 multicast that a host's socket receives."""
-    if subject.audience is not Audience.MEMBERS and host not in subject.names:
-        return False
-    joined = {item.stream for item in plan.actions if item.kind is ActionKind.JOIN and item.target == host}
-    for stream in map(plan.stream, subject.streams):
-        is_member = host in stream.receivers or stream.number in joined
-        if is_member and stream.cast is Cast.MULTICAST and stream.group.version == 4:
-            return subject.senders != (host,)
-    return False

@@ -34,6 +34,15 @@ _SHORT = re.compile(r"\s*(?P<place>[^\s=:{}\[\]]+)\s*=(?P<value>.*)", re.DOTALL)
 _QUERIERS = frozenset({"querier", "mld_querier"})
 _TIME_KEYS = ("start", "stop")
 _EXAMPLES = "use a setting such as sw1.querier=on, or a timeline step such as 'link_down: n3'"
+_PROGRAMS_IN_TEST = (
+    'a Python test cannot run the "programs" of its scenario; start them with Node.start, and remove this '
+    'section or select a variant with "programs: null"'
+)
+_TIMELINE_IN_TEST = (
+    'a Python test runs the timeline without the receivers, tools and clusters of "traffic", so remove this '
+    'step or select a variant with "timeline: null"'
+)
+_AFTER_STEPS = "this step of the timeline conflicts with the steps of the test"
 
 
 class StepError(HarnessError):
@@ -50,13 +59,15 @@ class LiveScenario:
     """A scenario variant whose network is running, with the steps that the user has applied so far.
 
     If ``at_rest`` is true, the timeline and the programs in the scenario file are ignored, and no traffic
-    starts or stops automatically. Only ``linux`` steps at time 0 still apply. If ``has_receivers`` is false,
-    the receivers of the file's multicast neither join a group nor bind a port, so they cannot help a program.
+    starts or stops automatically. Only ``linux`` steps at time 0 still apply.
+
+    If ``is_test`` is also true, the whole timeline applies, and programs in the file are an error. The
+    receivers of the file's multicast neither join a group nor bind a port, so they cannot help a program.
     """
 
     variant: LoadedVariant
     at_rest: bool
-    has_receivers: bool = True
+    is_test: bool = False
     steps: tuple[Mapping, ...] = ()
 
     def with_steps(self, texts: Iterable[str], at_s: float, plan: Plan) -> LiveScenario:
@@ -83,14 +94,18 @@ class LiveScenario:
             assert isinstance(changed, Mapping)
             return changed
 
+        if self.is_test and self.variant.scenario.programs:
+            raise ScenarioError((self.variant.where(("programs",), key=True).problem(_PROGRAMS_IN_TEST),))
         try:
             variant = revise_variant(self.variant, early=lambda tree: tree, late=revise)
             _reject_configure_steps(variant)
             ipv6 = has_ipv6(self.variant.scenario)
-            plan = build(variant, ipv6=ipv6, origin=self.variant, receivers=self.has_receivers)
+            plan = build(variant, ipv6=ipv6, origin=self.variant, is_test=self.is_test)
         except ScenarioError as error:
             own = {step.where.file for step in (*self.steps, *added)}
             step_problems = [problem for problem in error.problems if problem.file in own]
+            if not step_problems and self.is_test and self.variant.scenario.timeline:
+                raise self._timeline_error(error) from None
             if not step_problems:
                 raise
             raise StepError("\n".join(dict.fromkeys(map(_format_problem, step_problems)))) from None
@@ -98,6 +113,15 @@ class LiveScenario:
             return plan
         has_link_local = variant.scenario.network.has_link_local_addresses(runs_programs=True)
         return with_unplanned_steps(replace(plan, ipv6=has_link_local))
+
+    def _timeline_error(self, error: ScenarioError) -> ScenarioError:
+        """Explain why the file's timeline is invalid in a test. Raises the errors that any run has."""
+        if not self.steps:
+            build(self.variant)
+        note = _AFTER_STEPS if self.steps else _TIMELINE_IN_TEST
+        return ScenarioError(
+            tuple(replace(item, message=f"{item.message}; {note}") for item in error.problems)
+        )
 
     def text(self) -> str:
         """Format the steps that the user added to the running network as timeline entries for a scenario
@@ -115,7 +139,8 @@ class LiveScenario:
         The duration and the expectations are removed.
         """
         changed: Node = tree
-        for name in ("expect", "duration", *(("timeline", "programs") if self.at_rest else ())):
+        ignored = ("timeline", "programs") if self.at_rest and not self.is_test else ()
+        for name in ("expect", "duration", *ignored):
             changed = put(changed, (name,), _null(tree))
         if self.at_rest:
             changed = _without_schedule(changed)
@@ -235,7 +260,7 @@ def _format_problem(problem: Problem) -> str:
 
 def _reject_configure_steps(variant: LoadedVariant) -> None:
     """Raise ScenarioError for a ``configure`` step, because a running lab cannot gain ports and links."""
-    message = 'a configure step is not supported in a persistent lab; use "mcast run", or a set step'
+    message = 'a configure step is not supported in a test or persistent lab; use "mcast run", or a set step'
     for index, step in enumerate(variant.scenario.timeline):
         if step.configure is not None:
             raise ScenarioError((variant.where(("timeline", index, "configure")).problem(message),))

@@ -123,16 +123,20 @@ def _narrowing_routers(plan: Plan, next_hops: NextHops, stream: PlanStream) -> I
 def loose_reverse_paths(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
     """Yield an assumption for each loose reverse path filter that would drop the packets of another host.
 
-    Labs and the model treat loose mode as no filter, which is exact as long as the node has a route.
+    The model applies that filter only to an interface without an address, on a node with a default route.
     """
     for name, node in variant.scenario.network.nodes.items():
-        if node.rp_filter != _LOOSE:
-            continue
         hosts = [plan.host(member) for member in names.several.get(name, (name,))]
         loses_routes = any(plan.has_interface_steps(host.name) for host in hosts)
-        hosts = [host for host in hosts if host.lacks_default_route]
-        routes = Routes(plan.hosts, plan.switches, plan.links)
-        if loses_routes or any(routes.lacks_route(host, other) for host in hosts for other in plan.hosts):
+        if node.rp_filter == _LOOSE:
+            routes = Routes(plan.hosts, plan.switches, plan.links)
+            lacks_route = any(routes.lacks_route(host, other) for host in hosts for other in plan.hosts)
+            is_inexact = lacks_route or (
+                loses_routes and (len(node.nics or ()) > 1 or not node.has_default_route)
+            )
+        else:
+            is_inexact = node.rp_filter is None and loses_routes and not node.has_default_route
+        if is_inexact:
             where = variant.where(("network", "nodes", name, "rp_filter"), key=True)
             reason = (
                 "a loose reverse path filter is not applied, but it would drop packets from the hosts to "

@@ -18,7 +18,6 @@ from .kernel_assumptions import kernel_assumptions
 from .neighbour_assumptions import neighbour_assumptions
 from .resolve.names import Names
 from .router_assumptions import loose_reverse_paths, path_mtu_assumptions, router_assumptions
-from .socket_assumptions import raised_source_limits, shared_memberships
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.implementations import Made
 from .types.model import ActionKind, End, ExpectCluster, ExpectFound, ExpectReport, Plan
@@ -27,7 +26,6 @@ from .vendor_defaults import unverified_defaults
 from .vxlan_assumptions import default_vxlan_ports
 from .workloads.images import image_assumptions
 
-_VRRP_PORT = "the port is ignored, because VRRP (IP protocol 112) has no ports"
 _DISCOVERY = (
     "this discovery protocol is simulated as a generic exchange of multicast requests and unicast replies"
 )
@@ -74,8 +72,6 @@ def with_assumptions(
         *made,
         *_traffic(variant, plan),
         *image_assumptions(variant, plan),
-        *shared_memberships(variant, plan),
-        *raised_source_limits(variant, plan, _evaluated_traffic(plan)),
         *loose_reverse_paths(variant, plan, names),
         *router_assumptions(plan),
         *path_mtu_assumptions(plan),
@@ -107,9 +103,7 @@ def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | Condit
             continue
         # The stream patterns use their real IP protocol, group and port.
         pattern = getattr(written, "pattern", None)
-        if pattern == "keepalived" and "port" in written.model_fields_set:
-            yield _at_key(variant, name, "port", AssumptionCode.SCENARIO_KEY, _VRRP_PORT)
-        elif pattern is not None and isinstance(written, DiscoveryUse):
+        if pattern is not None and isinstance(written, DiscoveryUse):
             yield _at_key(variant, name, "pattern", AssumptionCode.GENERIC_DISCOVERY, _DISCOVERY)
         elif isinstance(written, DiscoveryUse) and _may_filter_ports(plan):
             yield _at_key(variant, name, "port", AssumptionCode.GENERIC_DISCOVERY, _DISCOVERY_PORTS)

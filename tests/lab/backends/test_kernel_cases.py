@@ -37,6 +37,25 @@ def test_emulated_bridge_delivers_what_the_kernel_delivers(name, tmp_path):
     run(tmp_path, scenario_text(name).replace("{br0: {", "{br0: {emulated: on, "), "virtual")
 
 
+@pytest.mark.usefixtures("kernel")
+def test_native_spanning_tree_blocks_a_restarted_bridge_for_the_same_time(tmp_path):
+    text = scenario_text("restarted bridge with STP blocks its ports")
+    run(tmp_path, text.replace("spanning_tree: on", "spanning_tree: {native: on}"), "virtual")
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "guest resends no reports after a failover",
+        "restarted bridge with STP blocks its ports",
+        "loose filter drops IPv4 without an address",
+        "socket joins at most ten sources",
+    ],
+)
+def test_namespaces_have_the_defaults_of_linux(name, tmp_path):
+    run(tmp_path, scenario_text(name), "netns", speed=10)
+
+
 def test_emulated_bond_loses_its_carrier(tmp_path):
     outcome = run(tmp_path, scenario_text("bond without members removes the router port"), "netns", speed=25)
     assert any(remark.startswith("emulated bonds") for remark in outcome.remarks)

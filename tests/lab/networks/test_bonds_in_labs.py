@@ -124,13 +124,13 @@ def test_bridged_nodes_recover_over_remaining_bond_member(tmp_path):
         network:
           switches: {sw: {count: 2, profile: class-c, querier: on, vlans: [10]}}
           bridges:
-            two: {bond: {mode: active-backup, on: [sw1.10, sw2.10]}}
+            n1-br: {bond: {mode: active-backup, on: [sw1.10, sw2.10]}}
             one: {bond: {mode: 802.3ad, on: [sw1.10, sw1.10], lacp_rate: fast}}
           links: [[sw1, sw2]]
-          nodes: {n1: {on: two}, n2: {on: one}, single: {on: sw2.10}}
+          nodes: {n1: {on: n1-br}, n2: {on: one}, single: {on: sw2.10}}
         traffic: {totem: {group: 239.192.3.20, rate: 1/s}}
         timeline:
-          - {at: 20s, name: fails, link_down: [two, sw1]}
+          - {at: 20s, name: fails, link_down: [n1-br, sw1]}
           - {at: 20s, silence: {between: ["one:eno1", sw1]}}
         expect:
           - {deliver: totem, until: 19s, result: all}

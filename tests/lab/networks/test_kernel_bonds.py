@@ -27,7 +27,7 @@ def test_active_backup_bonds_follow_their_monitors(tmp_path):
     network:
       switches: {sw: {count: 2, profile: class-c}, core: {profile: class-c, querier: on}}
       bridges:
-        br: {bond: {mode: active-backup, on: [sw1, sw2], downdelay: 2s}}
+        hv-br: {bond: {mode: active-backup, on: [sw1, sw2], downdelay: 2s}}
       links: [[sw1, core], [sw2, core]]
       nodes:
         mii: {bond: {mode: active-backup, on: [sw2, sw1], primary: eno1, updelay: 5s}}
@@ -35,11 +35,11 @@ def test_active_backup_bonds_follow_their_monitors(tmp_path):
           bond:
             {mode: active-backup, on: [sw1, sw2], arp_interval: 200ms, arp_ip_target: 10.77.0.254,
              arp_validate: all}
-        guest: {on: br}
+        hv: {on: hv-br}
         gateway: {on: core, address: 10.77.0.254}
-    traffic: {data: {group: 239.1.1.1, senders: gateway, receivers: [mii, arp, guest], rate: 1/s}}
+    traffic: {data: {group: 239.1.1.1, senders: gateway, receivers: [mii, arp, hv], rate: 1/s}}
     timeline:
-      - {at: 5.5s, link_down: [br, sw1]}
+      - {at: 5.5s, link_down: [hv-br, sw1]}
       - {at: 10.5s, link_down: mii.eno1}
       - {at: 15.1s, link_up: mii.eno1}
       - {at: 25.2s, link_down: [sw1, core]}
@@ -52,8 +52,8 @@ def test_active_backup_bonds_follow_their_monitors(tmp_path):
       - {deliver: data, from: 48s, result: all}
     """
     outcome = run_both(tmp_path, text, backend="virtual")
-    assert outcome.remarks == ("real bonds: mii, arp, br (kernel bonds)",)
-    assert failovers(outcome, "br.bond") == [(7, "eno2")]
+    assert outcome.remarks == ("real bonds: mii, arp, hv-br (kernel bonds)",)
+    assert failovers(outcome, "hv-br.bond") == [(7, "eno2")]
     assert failovers(outcome, "arp.bond") == [(25, "eno2")]
     assert failovers(outcome, "mii.bond") == [
         (10, "eno2"),

@@ -18,7 +18,7 @@ DIFFERENCES = {
     "Duplicate address detection": r"^\+ address .* nodad$",
     "Routes between routers": rf"^\+ ip -4 route .*/\d+ via 10\.\S+ dev \S+ {LAST_RESORT}$",
     "Default route without a router": rf"^\+ ip -4 route .*: default .*{LAST_RESORT}",
-    "Default addresses": r"10\.77\.|/proxy_(arp|delay) ",
+    "Reverse path filter": r"/conf/eth\d/rp_filter ",
     "IPv6 subnet": r"fd77::",
 }
 """The pattern of each permitted difference, by its name in the manual, which gives the reason."""
@@ -82,12 +82,12 @@ _TWO_NETWORKS_BY_HAND = (
 )
 
 LAYOUTS = {
-    "subnets": Layout(_routed(unicast_routes="off"), _ROUTED),
-    "static-routes": Layout(_routed(), _ROUTED, frozenset({"Routes between routers"})),
+    "subnets": Layout(_routed(unicast_routes="off"), _ROUTED, frozenset({"Reverse path filter"})),
+    "static-routes": Layout(_routed(), _ROUTED, frozenset({"Routes between routers", "Reverse path filter"})),
     "no-router": Layout(
         {"nodes": {"bench": _BENCH, "a": {"nics": _TWO_NETWORKS, "default_route": "eth1"}}},
         _TWO_NETWORKS_BY_HAND,
-        frozenset({"Default route without a router"}),
+        frozenset({"Default route without a router", "Reverse path filter"}),
     ),
     "default-addresses": Layout(
         {
@@ -99,10 +99,11 @@ LAYOUTS = {
         },
         """
         switch left right; host a r1; forward r1
-        plug a eth0 left 10.77.0.2/16; plug a eth1 right 10.77.0.3/16
-        plug r1 eth0 left 10.77.255.1/16; plug r1 eth1 right 10.77.255.2/16
+        plug a eth0 left 10.78.0.2/16; plug a eth1 right 10.77.0.3/16
+        plug r1 eth0 left 10.78.255.1/16; plug r1 eth1 right 10.77.255.2/16
+        ip -n a route add default via 10.78.255.1
         """,
-        frozenset({"Default addresses", "Default route without a router"}),
+        frozenset({"Reverse path filter"}),
     ),
     "ipv6": Layout(
         {

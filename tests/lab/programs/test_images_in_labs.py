@@ -67,6 +67,7 @@ def project(tmp_path_factory):
     for name in ("old", "new"):
         write_root(folder / name, programs | {"version": name.encode(), "run/app/stale": b""})
     (folder / "a.scenario.yaml").write_text(NETWORK + DEFAULT_COMMAND)
+    (folder / "network.scenario.yaml").write_text(NETWORK)
     with image_cache_in(folder / "cache"):
         yield folder
 
@@ -82,7 +83,7 @@ def backend(request):
 
 @pytest.fixture
 def lab(project, backend, tmp_path):
-    with open_lab("a.scenario.yaml", backend=backend, directory=project, folder=tmp_path) as opened:
+    with open_lab("network.scenario.yaml", backend=backend, directory=project, folder=tmp_path) as opened:
         yield opened
 
 

@@ -37,8 +37,8 @@ JUMBO = FLAT.replace("pub: {", "pub: {mtu: 9000, ").replace("querier: on", "quer
 CORRUPT = "impair: {corrupt: 100%, larger_than: 1000}"
 BONDED_BRIDGE = (
     "switches: {sw: {count: 2, profile: juniper-ex}, "
-    "br: {profile: linux-bridge, bond: {mode: active-backup, on: [sw1, sw2]}}}, "
-    "links: [[sw1, sw2]], nodes: {pub: {on: sw2}, sub: {on: br}}"
+    "sub-br: {profile: linux-bridge, bond: {mode: active-backup, on: [sw1, sw2]}}}, "
+    "links: [[sw1, sw2]], nodes: {pub: {on: sw2}, sub: {on: sub-br}}"
 )
 RECEIVE = "bind join read"
 TWENTY_GROUPS = " ".join(f"239.9.9.{number}" for number in range(1, 21))
@@ -188,7 +188,10 @@ def test_link_local_traffic_of_other_links_is_not_mentioned_if_the_receiver_has_
 
 
 def test_a_bridge_that_a_program_has_built_is_named(opened):
-    nodes = "nodes: {pub: {on: sw1}, sub: {on: sw2}, br: {nics: {eth0: {on: sw1}, eth1: {on: sw2}}}}"
+    nodes = (
+        "nodes: {pub: {on: sw1, address: 10.1.0.10/24}, sub: {on: sw2, address: 10.1.0.20/24}, "
+        "br: {nics: {eth0: {on: sw1}, eth1: {on: sw2}}}}"
+    )
     build = "ip link add br0 up type bridge; ip link set eth0 master br0; ip link set eth1 master br0"
     with opened(f"switches: {{sw: {{count: 2, profile: unmanaged}}}}, {nodes}") as lab:
         lab.nodes["br"].run("sh", "-ec", f"PATH=$PATH:/usr/sbin; {build}")
@@ -257,7 +260,7 @@ def test_a_bond_failover_resends_the_reports_of_a_program(opened):
         start(lab, "sub", RECEIVE)
         lab.sleep(5)
         assert "239.1.2.3" not in lab.tables("sw2").groups
-        lab.do(link_down=["br", "sw1"])
+        lab.do(link_down=["sub-br", "sw1"])
         lab.wait_until(lambda: "239.1.2.3" in lab.tables("sw2").groups, within=5)
 
 

@@ -1,6 +1,5 @@
 """The fault search with real programs."""
 
-import datetime
 import json
 import os
 from contextlib import suppress
@@ -14,7 +13,7 @@ from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import ExitCode
 from _mcast.search.faults.expectations import ScenarioSubject
 from _mcast.search.faults.schedule import Fault
-from multicast_harness import Budget, Faults, LabFailure, build, load, open_lab, replay_faults, search_faults
+from multicast_harness import Budget, Faults, LabFailure, build, load, replay_faults, search_faults
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 
@@ -68,8 +67,7 @@ def test_saved_scenario_keeps_the_date_of_the_search(scenario, monkeypatch):
     saved = ScenarioSubject(variant, request, CRASH).save((harmless,))
     monkeypatch.delenv("MCAST_DATE")
     assert execute(["run", str(saved), "--backend=virtual", "--allow-programs"]) is ExitCode.PASSED
-    with open_lab(saved) as lab:
-        assert lab.start_date == datetime.date(2030, 1, 31)
+    assert build(load(saved).variant("base")).date == "2030-01-31"
 
 
 @pytest.fixture

@@ -23,6 +23,7 @@ traffic: {feed: {group: 239.1.1.1, senders: n1, receivers: n2}}
 timeline: [%s]
 """
 PLAIN, BALANCED = "{on: sw1}", "{bond: {mode: balance-alb, on: [sw1, sw1]}}"
+UNROUTED = "{nics: {eth0: {on: sw1}, eth1: {on: sw1}}, rp_filter: 2}"
 
 
 @pytest.mark.parametrize(
@@ -46,7 +47,13 @@ def test_only_long_differences_count(model, reference, expected):
         row("agreement", PLAIN, "", "1x60", []),
         row("no assumption", PLAIN, "", "1x20 0x40", [Result.FALSE_PASS]),
         row("related assumption", BALANCED, "", "1x20 2x40", [Result.EXCUSED]),
-        row("unrelated assumption", PLAIN, "{at: 5s, remove_address: n2}", "1x20 0x40", [Result.UNRELATED]),
+        row(
+            "unrelated assumption",
+            UNROUTED,
+            "{at: 5s, remove_address: n1.eth1}",
+            "1x20 0x40",
+            [Result.UNRELATED],
+        ),
     ],
 )
 def test_assumption_excuses_only_a_difference_that_it_can_cause(

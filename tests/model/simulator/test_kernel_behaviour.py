@@ -104,14 +104,6 @@ def test_model_delivers_what_the_kernel_delivers(name):
             {"bridge-timer"},
         ),
         row(
-            "restart in a tree",
-            TREE.replace("querier: on, ", ""),
-            IPV4,
-            "{at: 53s, restart_switch: br2}",
-            ALL,
-            {"tree-reconvergence"},
-        ),
-        row(
             "power cycle in a tree",
             TREE.replace("querier: on, ", ""),
             IPV4,
@@ -181,20 +173,6 @@ def test_message_that_crosses_a_returning_bond_is_an_assumption(
 
 
 @pytest.mark.parametrize(
-    ("bridge", "snooping", "resend", "is_assumed"),
-    [("br", "on", 1, True), ("rx-br", "on", 1, False), ("br", "off", 1, False), ("br", "on", 0, False)],
-)
-def test_reports_of_a_guest_after_a_failover_are_an_assumption(bridge, snooping, resend, is_assumed):
-    network = (
-        f"switches: {{a: {{snooping: {snooping}, querier: on}}}}, "
-        f"nodes: {{src: {{on: a}}, rx: {{on: {bridge}}}}}, "
-        f"bridges: {{{bridge}: {{bond: {{mode: active-backup, on: [a, a], resend_igmp: {resend}}}}}}}"
-    )
-    doubts = doubts_of(network, IPV4, f"{{at: 60s, link_down: {bridge}.eno1}}", f"{ALL}, from: 300s")
-    assert ("host-bond" in doubts) is is_assumed
-
-
-@pytest.mark.parametrize(
     ("fast_leave", "record", "is_assumed"),
     [("on", "to-exclude", True), ("off", "to-exclude", False), ("on", "allow", False)],
 )
@@ -216,21 +194,31 @@ def test_balance_alb_uplink_of_a_bridge_is_an_assumption():
     assert doubts_of(network, IPV4, "", f"{ALL}, duplicates: 0") == {"host-bond"}
 
 
+@pytest.mark.parametrize(("setting", "expected"), [("", {"host-setting"}), ("rp_filter: 0", set())])
+def test_filter_of_a_node_without_a_default_route_is_an_assumption(setting, expected):
+    receiver = f"{{nics: {{eth0: {{on: a}}, eth1: {{on: a}}}}, default_route: none, {setting}}}"
+    network = f"switches: {{a: {{profile: unmanaged}}}}, nodes: {{src: {{on: a}}, rx: {receiver}}}"
+    assert doubts_of(network, IPV6, "{at: 10s, remove_address: rx}", ALL) == expected
+
+
 @pytest.mark.parametrize(
-    ("setting", "stream", "expectation", "expected"),
+    ("name", "cause"),
     [
-        row("unspecified filter", "", IPV4, ALL, {"host-setting"}),
-        row("no filter", "rp_filter: 0", IPV4, ALL, set()),
-        row("IPv6", "", IPV6, ALL, set()),
-        row("before the fault", "", IPV4, f"{ALL}, until: 10s", set()),
-        row("after the fault", "", IPV4, f"{ALL}, from: 21s", set()),
+        ("guest resends no reports after a failover", "is a guest"),
+        ("restarted bridge with STP blocks its ports", "has restarted its STP"),
+        ("loose filter drops IPv4 without an address", "no address on eth0"),
+        ("socket joins at most ten sources", "igmp_max_msf"),
     ],
 )
-def test_reception_without_an_address_depends_on_rp_filter(setting, stream, expectation, expected):
-    receiver = f"{{nics: {{eth0: {{on: a}}}}, {setting}}}"
-    network = f"switches: {{a: {{profile: unmanaged}}}}, nodes: {{src: {{on: a}}, rx: {receiver}}}"
-    timeline = "{at: 10s, remove_address: rx}, {at: 20s, add_address: rx}"
-    assert doubts_of(network, stream, timeline, expectation) == expected
+def test_loss_through_a_default_of_linux_is_explained(name, cause):
+    verdicts = predicted(scenario_text(name).replace("result: none", "result: all")).verdicts
+    (failed,) = (verdict for verdict in verdicts if verdict.status is Status.FAILED)
+    assert cause in failed.cause
+
+
+def test_block_of_a_restarted_bridge_ends_on_a_link_that_was_down():
+    flap = "{at: 30s, restart_switch: br2}, {at: 32s, link_down: [br1, br2]}, {at: 45s, link_up: [br1, br2]}"
+    assert doubts_of(TREE.replace("querier: on, ", ""), IPV4, flap, f"{ALL}, from: 70s") == set()
 
 
 def test_join_without_a_route_is_explained():

@@ -4,7 +4,7 @@ import pytest
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.cli import execute
-from _mcast.errors import ExitCode
+from _mcast.errors import ExitCode, ScenarioError
 from multicast_harness import build, predict, run_scenario, scenario_from_data
 
 FLOODING = {"switches": {"sw1": {"profile": "class-d"}}, "nodes": {"n": {"count": 3, "on": "sw1"}}}
@@ -42,20 +42,32 @@ def test_named_host_that_has_left_counts_at_its_socket(expectation, exit_code):
     assert "floods" not in outcome.verdicts[0].cause
 
 
-@pytest.mark.parametrize(("host", "expected"), [("n2", [AssumptionCode.SHARED_MEMBERSHIP]), ("n3", [])])
-def test_program_on_the_receiver_of_a_stream_is_an_assumption(host, expected):
-    programs = {"app": {"on": host, "run": ["cat"]}}
-    expect = [{"prints": "app", "line": "received", "until": "5s"}]
+@pytest.mark.parametrize(
+    ("written", "expected"),
+    [({}, ("n1", "n3")), ({"receivers": "all"}, ("n1", "n2", "n3")), ({"receivers": "n2"}, ("n2",))],
+)
+def test_host_with_a_program_is_a_receiver_only_if_it_is_listed(written, expected):
+    traffic = {"feed": {"group": "239.1.1.1", "senders": "n1", **written}}
+    programs = {"app": {"on": "n2", "run": ["cat"]}}
 
-    assert codes(network=FLOODING, traffic={"feed": FEED}, programs=programs, expect=expect) == expected
+    (stream,) = build(
+        scenario_from_data({"network": FLOODING, "traffic": traffic, "programs": programs})
+    ).streams
+
+    assert stream.receivers == expected
 
 
-@pytest.mark.parametrize(("count", "expected"), [(11, []), (12, [AssumptionCode.SOURCE_LIMIT])])
-def test_more_sources_than_linux_allows_are_an_assumption(count, expected):
-    network = {**FLOODING, "nodes": {"n": {"count": count, "on": "sw1"}}}
-    traffic = {"feed": {"group": "232.1.1.1", "source_specific": True}}
+def test_tool_with_more_sources_than_linux_allows_needs_a_higher_limit():
+    def plan(count, **settings):
+        network = {**FLOODING, "nodes": {"n": {"count": count, "on": "sw1", **settings}}}
+        return build(
+            scenario_from_data({"network": network, "traffic": {"ping": {"omping": "n", "mode": "ssm"}}})
+        )
 
-    assert codes(network=network, traffic=traffic, expect=[{"deliver": "feed", "result": "all"}]) == expected
+    assert plan(11).tools
+    assert plan(12, igmp_max_msf=11).tools
+    with pytest.raises(ScenarioError, match="igmp_max_msf"):
+        plan(12)
 
 
 @pytest.mark.parametrize(("protocol", "expected"), [("igmp", [AssumptionCode.FIREWALL_RULE]), ("tcp", [])])

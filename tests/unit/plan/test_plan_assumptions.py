@@ -63,12 +63,10 @@ def test_plan_file_omits_an_empty_list(planned):
     assert "assumptions" not in json.loads(plan_file.dump(planned()))
 
 
-def test_a_port_for_vrrp_is_listed_if_an_expectation_evaluates_it(planned):
+def test_a_port_for_vrrp_is_an_error(planned):
     assert planned(("{group: 239.192.3.20}", "{pattern: keepalived, senders: n1}")).assumptions == ()
-    vrrp = "{pattern: keepalived, senders: n1, port: 112}"
-    (found,) = planned(("{group: 239.192.3.20}", vrrp)).assumptions
-    assert (found.kind, found.line, found.text) == (AssumptionKind.NOT_MODELLED, 4, "port: 112")
-    assert planned(("traffic: {", f"traffic: {{other: {vrrp}, ")).assumptions == ()
+    with pytest.raises(ScenarioError, match="has no ports"):
+        planned(("{group: 239.192.3.20}", "{pattern: keepalived, senders: n1, port: 112}"))
 
 
 def test_plan_file_stores_conditional_assumptions(planned, tmp_path):

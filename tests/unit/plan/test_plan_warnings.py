@@ -43,7 +43,7 @@ def warnings(folder: Path, text: str) -> list[str]:
 
 
 def test_long_run_with_programs_is_advised_to_use_virtual_time(tmp_path: Path) -> None:
-    text = FILE.replace("speed: 100\n", "programs: {app: {run: [cat]}}\n")
+    text = FILE.replace("speed: 100\n", "programs: {app: {on: n1, run: [cat]}}\n")
 
     (warning,) = warnings(tmp_path, text)
 

@@ -89,6 +89,7 @@ def test_variant_schema_has_same_keys_and_requires_none() -> None:
         "address6",
         "mld_version",
         "igmp_max_memberships",
+        "igmp_max_msf",
         "mld_querier",
         "firewall",
         "linux",

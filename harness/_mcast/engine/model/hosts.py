@@ -198,7 +198,8 @@ class SimulatedHost:
             wanted = SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(sources, key=int)))
         lacks_route = by_route and self.plan.joins_by_route(stream.group) and not self.can_reach(stream.group)
         lacks_route |= by_route and self.plan.lacks_route_to(stream.group)
-        if wanted != NO_SOURCE and (lacks_route or not self._has_room(stream)):
+        is_full = not self._has_room(stream) or stream.exceeds_source_limit(self.plan)
+        if wanted != NO_SOURCE and (lacks_route or is_full):
             self._sockets[stream.number] = NO_SOURCE
             return errno.ENODEV if lacks_route else errno.ENOBUFS
         self._accepted[stream.number] = stream

@@ -144,6 +144,10 @@ class Network:
         for host in plan.hosts:
             if host.strict_reverse_path:
                 self.hosts[host.name].enable_rp_filter(partial(routes.answers, host))
+            elif host.rp_filter and host.name in plan.changed_interfaces:
+                self.hosts[host.name].enable_rp_filter(
+                    lambda _: True
+                )  # the default route leads to any source
 
     def _arrived(self, host: SimulatedHost, datagram: Datagram) -> None:
         """Handle an individually simulated datagram that arrives at a host.

@@ -303,6 +303,7 @@ class Lab:
             self._multicast,
             streams=streams,
             accept_commands=partial(self._accept_commands, streams),
+            on_daemon=self._devices.routes.leave_to,
         )
         self._multicast.is_paused = lockstep.has_paused_program
         self._stack.callback(lockstep.close)
@@ -470,8 +471,6 @@ class Lab:
 
     def _reopen_sockets(self, node: str) -> None:
         self._traffic.follow_addresses(node, is_new=True)
-        if self._tools is not None:
-            self._tools.allow_sources(node)
         self._ears.reopen(node)
         self._marks.install(node)
         if self._multicast is not None:
@@ -504,6 +503,7 @@ class Lab:
             self._loop,
             self._clock,
             self._multicast.emit,
+            self._devices.routes.leave_to,
         )
         self._stack.callback(self._programs.close)
         self._follow_in_sandboxes = self._programs.follow

@@ -198,7 +198,14 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
     for state, errors, model in zip(written, collectors, _with_shared_numbers(written, models), strict=True):
         variant, names = state.variant, model.names
         with _errors_at(state.changes):
-            network = plan_network(variant.scenario.network, names, errors, variant.profiles, model)
+            network = plan_network(
+                variant.scenario.network,
+                names,
+                errors,
+                variant.profiles,
+                model,
+                runs_programs=bool(origin.scenario.programs),
+            )
             if ipv6:
                 network = with_ipv6(network, variant.scenario.network, names, errors, variant.profiles)
             errors.raise_all()

@@ -44,7 +44,7 @@ def bond_actions(
 ) -> Iterator[Action]:
     """Yield the failover actions that bonds take in response to the link changes in a timeline.
 
-    If a bond belongs to a bridge, the nodes on that bridge resend their membership reports. ``labels`` holds
+    If a bond belongs to a bridge, only that bridge's own host resends its reports. ``labels`` holds
     the configured names of switch ports. Bonds with the ARP monitor are left to ``with_arp_monitors``, unless
     the network is reconfigured.
     """
@@ -54,7 +54,7 @@ def bond_actions(
             if bond.written.arp_interval and not is_reconfigured:
                 continue
             failovers = carrier_failovers(bond, tuple(_carrier_changes(bond, links)))
-            yield from failover_actions(bond, _nodes_behind(bond, hosts), failovers, labels or {})
+            yield from failover_actions(bond, _reporting_nodes(bond, hosts), failovers, labels or {})
 
 
 def with_arp_monitors(
@@ -79,7 +79,7 @@ def with_arp_monitors(
     for bond in monitored:
         monitor = simulation.monitors[bond.device.chassis]
         added += failover_actions(
-            bond, _nodes_behind(bond, network.hosts), monitor.failovers, network.labels()
+            bond, _reporting_nodes(bond, network.hosts), monitor.failovers, network.labels()
         )
         if monitor.has_unknown_target:
             errors.assume((*bond.loc, "arp_ip_target"), AssumptionCode.ARP_MONITOR, _UNKNOWN_TARGET)
@@ -89,11 +89,11 @@ def with_arp_monitors(
     return tuple(sorted((*actions, *added), key=lambda action: action.at_s))
 
 
-def _nodes_behind(bond: PlannedBond, hosts: Iterable[PlanHost]) -> tuple[str, ...]:
-    """Return the node that owns a bond, or the nodes on the bridge that owns it."""
+def _reporting_nodes(bond: PlannedBond, hosts: Iterable[PlanHost]) -> tuple[str, ...]:
+    """Return the node that owns a bond, or the host of the bridge that owns it, but none of its guests."""
     if bond.stem is None:
         return (bond.host,)
-    return tuple(host.name for host in hosts if host.switch == bond.host)
+    return tuple(host.name for host in hosts if host.switch == bond.host and host.owns_bridge)
 
 
 def carrier_failovers(bond: PlannedBond, changes: Sequence[CarrierChange]) -> list[Failover]:
@@ -199,7 +199,9 @@ def _reports(bond: PlannedBond, nodes: Sequence[str], at_s: float, line: int) ->
 def resent_reports(aggregate: Aggregate, hosts: Iterable[PlanHost]) -> Iterator[tuple[float, Change]]:
     """Yield the reports that follow a failover of a balance-rr bond, each with its delay in seconds."""
     owners = {end.device for end in aggregate.ends[::2]}
-    nodes = [host.name for host in hosts if owners & {host.name, host.switch}]
+    nodes = [
+        host.name for host in hosts if host.name in owners or (host.switch in owners and host.owns_bridge)
+    ]
     return _report_changes(nodes, aggregate.written.resend_igmp)
 
 

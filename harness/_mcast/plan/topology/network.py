@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
 from _mcast.scenario.sections.links import SpanningTree as WrittenTree
 from _mcast.scenario.sections.network import Network, Nodes, Router
@@ -49,6 +50,7 @@ from ..types.model import (
 from ..types.routing import PlanRoute
 from .aggregates import Aggregate, describe_bond, with_negotiation_times
 from .bonds import PlannedBond
+from .default_subnets import with_default_subnets
 from .links import host_cable, impaired_at_start, link_cable
 from .loops import find_loops
 from .numbered_device import NumberedDevice
@@ -118,15 +120,21 @@ def plan_network(
     errors: ErrorCollector,
     own: Mapping[str, Profile],
     model: PortModel | None = None,
+    *,
+    runs_programs: bool = False,
 ) -> PlannedNetwork:
     """Resolve a network, collecting errors and omitting the devices that have them.
 
     ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario.
-    ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names.
+    ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names. If
+    ``runs_programs`` is true, the default addresses of each network are in a separate subnet.
     """
     used = None if model is None else {domain_name(chassis.name, vlan) for chassis, vlan in model.used}
     devices = number_devices(network, names, errors, used, None if model is None else model.shared)
     wiring = _wire(network, names, devices, errors, model)
+    if runs_programs:
+        assigned = {} if model is None or model.shared is None else model.shared.default_addresses
+        devices = with_default_subnets(devices, wiring, network.subnet, assigned)
     bonds = tuple(wiring.bonds)
     firewalls, warnings = _firewalls(network, errors)
     hosts = _hosts(network, devices, wiring.places, firewalls, errors)
@@ -291,8 +299,10 @@ def _hosts(
                 firewall=firewalls[device.loc[:3]],
                 image=written.image or "",
                 strict_reverse_path=written.rp_filter == _STRICT,
+                lacks_reverse_path_filter=written.rp_filter == 0 or not written.has_default_route,
                 lacks_default_route=not (written.has_default_route or device.node),
                 most_memberships=written.igmp_max_memberships or 0,
+                most_sources=written.igmp_max_msf or MAX_SOURCES_PER_SOCKET[4],
             )
             if written.host is not None:
                 machine = emulated(written.host, host, host.prefix_length or network.subnet.prefixlen)
@@ -306,7 +316,8 @@ def _hosts(
             host = replace(
                 with_linux(host, router, device.loc, errors),
                 forwards="nics" in device.loc,
-                has_unicast_routes=router.unicast_routes,
+                has_unicast_routes=router.unicast_routes is not False,
+                keeps_unicast_routes=router.unicast_routes is True,
                 image=router.image or "",
             )
             if not (host.has_unicast_routes or host.prefix_length):

@@ -29,7 +29,7 @@ class NextHops:
         for host in hosts:
             if host.forwards:
                 self._routers.setdefault(host.node or host.name, []).append(host)
-        self._networks = _networks((host.switch for host in hosts), links) if self._routers else {}
+        self._networks = find_networks((host.switch for host in hosts), links) if self._routers else {}
         self._paths: dict[str, dict[str, tuple[PlanHost, PlanHost]]] = {}
 
     def __bool__(self) -> bool:
@@ -70,7 +70,7 @@ class NextHops:
         return found
 
 
-def _networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, str]:
+def find_networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, str]:
     """Map each switch to a representative switch of its connected component."""
     joined = adjacency_lists((link.a[0], link.b[0]) for link in links)
     found: dict[str, str] = {}
@@ -176,7 +176,7 @@ class Routes:
 
     @cached_property
     def _network_of(self) -> dict[str, str]:
-        return _networks((switch.name for switch in self._switches), self._links)
+        return find_networks((switch.name for switch in self._switches), self._links)
 
     @cached_property
     def _in_own_subnet(self) -> frozenset[Address]:

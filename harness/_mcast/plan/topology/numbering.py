@@ -92,7 +92,7 @@ def _with_subnets(found: NumberedDevices, errors: ErrorCollector) -> NumberedDev
         return found
 
     def placed(device: NumberedDevice, switch: Switch) -> NumberedDevice:
-        subnet = longest_match(subnets, device.address) if _has_address(switch, device.vlan) else None
+        subnet = longest_match(subnets, device.address) if has_written_address(switch, device.vlan) else None
         return device if subnet is None else replace(device, prefix_length=subnet.prefixlen)
 
     return NumberedDevices(
@@ -113,7 +113,7 @@ def _with_free_addresses(
 
     If the subnet is full, the address is taken from outside the subnet.
     """
-    automatic = [each.name for each, switch in found.switches if not _has_address(switch, each.vlan)]
+    automatic = [each.name for each, switch in found.switches if not has_written_address(switch, each.vlan)]
     movable = set(automatic)
     taken = {
         each.address
@@ -146,10 +146,11 @@ def written_switch_addresses(network: Network, names: Names) -> set[IPv4Address]
     """Return the addresses that the scenario file gives to the broadcast domains in ``names``."""
     room = AddressPlan(subnet=network.subnet, nodes=0, routers=0, switches=0)
     switches = _switches(network, names, room)
-    return {device.address for device, switch in switches if _has_address(switch, device.vlan)}
+    return {device.address for device, switch in switches if has_written_address(switch, device.vlan)}
 
 
-def _has_address(switch: Switch, vlan: int | None) -> bool:
+def has_written_address(switch: Switch, vlan: int | None) -> bool:
+    """Return whether the scenario file specifies the address of a switch, or of one of its VLANs."""
     entry = (switch.vlans or {}).get(vlan or 0)
     return switch.address is not None or (entry is not None and entry.address is not None)
 

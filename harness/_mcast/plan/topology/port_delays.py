@@ -7,6 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from _mcast.config.tree_timers import port_delay_s
+from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.switch_ports import SwitchPort
 from _mcast.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
 from ..resolve.device_names import chassis_of
@@ -20,6 +21,7 @@ from .ports import NetworkWiring, Place
 from .spanning_tree import TreeSettings
 
 _DEFAULT_TREE = SwitchTree()
+_RESTART_SETTING = "the bridge has restarted its STP"
 
 
 class PortDelays:
@@ -111,7 +113,12 @@ class PortDelays:
                 else replace(port, delay=self._delay(switch, port, root_delay_s))
                 for port in switch.ports
             )
-            found.append(replace(switch, ports=ports, possible_roots=roots.get(switch.name, ())))
+            delayed = replace(switch, ports=ports, possible_roots=roots.get(switch.name, ()))
+            if self._entries[switch.chassis].lacks_edge_ports and switch.platform is DataPlane.LINUX_BRIDGE:
+                line = self._errors.scenario_line((*self._locs[switch.chassis], "stp"))
+                delay = PortDelay(delay_s=port_delay_s(root_delay_s), setting=_RESTART_SETTING, line=line)
+                delayed = replace(delayed, restart_delay=delay)
+            found.append(delayed)
         return tuple(found)
 
     def _find_roots(self, switches: Sequence[str], tree: TreeSettings | None) -> dict[str, tuple[str, ...]]:

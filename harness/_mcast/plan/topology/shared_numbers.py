@@ -7,8 +7,8 @@ automatic switch addresses, which decide querier elections, would change.
 from __future__ import annotations
 
 from collections.abc import Hashable
-from dataclasses import dataclass
-from ipaddress import IPv4Address
+from dataclasses import dataclass, field
+from ipaddress import IPv4Address, IPv4Interface
 
 _FIRST_EXTRA_PORT = 101
 """The lowest number for a port that gets another peer. The gap leaves room for the ports of later states."""
@@ -60,3 +60,5 @@ class SharedNumbers:
     """The switch addresses that any state specifies."""
     used_domains: frozenset[str]
     """The broadcast domains that hosts reach in any state."""
+    default_addresses: dict[str, IPv4Interface] = field(default_factory=dict)
+    """The addresses that the first state has given to the devices in default subnets."""

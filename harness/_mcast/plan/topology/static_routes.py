@@ -103,11 +103,6 @@ class StaticRoutes:
         own = self._plan.interfaces_of(router.name)
         return not all(map(self._has_subnet, own)) or not all(host.prefix_length for host in neighbours)
 
-    def routes_between_routers(self, router: str) -> bool:
-        """Return whether the lab gives a router any route to a host behind another router."""
-        own = self._plan.interfaces_of(router)
-        return any(host.forwards and host.managed and self.network_routes(host) for host in own)
-
     def _default_route(self, host: PlanHost) -> StaticRoute | None:
         """Return the default route of a node's interface. A program needs one to use multicast."""
         if host.node or host.kind is not PeerKind.NODE or host.lacks_default_route:

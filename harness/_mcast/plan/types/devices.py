@@ -10,7 +10,7 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address
 
 from _mcast.config.linux_commands import LinuxCommand
 from _mcast.net.protocols.dialect import Dialect, solicited_node
-from _mcast.net.protocols.host_config import HostConfig
+from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET, HostConfig
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.net.wire.membership import Address
@@ -115,6 +115,8 @@ class PlanSwitch:
 
     Such a switch sends its queries untagged. The name is empty if each VLAN has a separate querier state.
     """
+    restart_delay: PortDelay | None = optional(None)  # noqa: RUF009  declares a field
+    """The time for which all ports block after a restart, if the switch is a Linux bridge with STP."""
     vlan_aware: bool = optional(True)
     """Whether the physical switch performs VLAN filtering.
 
@@ -230,6 +232,10 @@ class PlanHost:
     """A description of the host's bond, if the bond is aggregated into a single switch port."""
     strict_reverse_path: bool = False
     """Whether the host uses strict reverse path filtering (rp_filter, RFC 3704 section 2.2)."""
+    lacks_reverse_path_filter: bool = optional(False)
+    """Whether a node without the strict filter also lacks the loose filter, which systemd enables."""
+    most_sources: int = optional(MAX_SOURCES_PER_SOCKET[4])
+    """The maximum number of sources that one socket can join for an IPv4 group."""
     most_memberships: int = 0
     """The maximum number of IPv4 groups that one socket can join, or 0 for no limit.
 
@@ -240,6 +246,8 @@ class PlanHost:
     """Whether this host is an interface of a router that forwards unicast traffic between its interfaces."""
     has_unicast_routes: bool = optional(True)
     """Whether a router has routes to the hosts behind other routers."""
+    keeps_unicast_routes: bool = optional(False)
+    """Whether a router keeps these routes when a program starts on it."""
     prefix_length: int = optional(0)
     """The prefix length of the interface's own subnet, or 0 if it is in the plan's common subnet."""
     lacks_default_route: bool = optional(False)
@@ -258,6 +266,18 @@ class PlanHost:
     def has_linux_state(self) -> bool:
         """Whether the host starts with state that only a lab can apply, which /etc/hosts is not."""
         return bool(self.commands or not self.managed or any(path != "/etc/hosts" for path, _ in self.files))
+
+    @property
+    def rp_filter(self) -> int:
+        """The mode of the interface's reverse path filter: 0 for none, 1 for strict, or 2 for loose."""
+        if self.strict_reverse_path:
+            return 1
+        return 0 if self.lacks_reverse_path_filter or self.kind is PeerKind.ROUTER else 2
+
+    @property
+    def owns_bridge(self) -> bool:
+        """Whether the host's switch is its own bridge, as n1-vmbr0 is for n1. Other nodes are guests."""
+        return self.switch.startswith(f"{self.owner}-")
 
     def joins_by_route(self, group: Address) -> bool:
         """Return whether a stream's socket leaves the choice of this interface to the default route."""

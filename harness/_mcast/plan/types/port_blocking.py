@@ -22,8 +22,9 @@ _LINK_STATES = {ActionKind.LINK_UP: True, ActionKind.LINK_DOWN: False}
 
 
 def has_port_delays(switches: Iterable[PlanSwitch]) -> bool:
-    """Return whether any port blocks after its link comes up."""
-    return any(port.delay is not None or port.negotiation_s for switch in switches for port in switch.ports)
+    """Return whether any port blocks after its link comes up, or after its switch restarts."""
+    ports = ((switch, port) for switch in switches for port in switch.ports)
+    return any(port.delay or port.negotiation_s or switch.restart_delay for switch, port in ports)
 
 
 class PortBlocker:
@@ -45,6 +46,8 @@ class PortBlocker:
         self._peers: dict[End, End] = {}
         self._ports_of: dict[str, list[End]] = defaultdict(list)
         """The ports with a delay that lead to each host or bond."""
+        self._restarting: dict[End, Port] = {}
+        """The ports that block after a restart of their switch, each with that delay."""
         self._read_delays(switches)
         self._links = [link for link in links if not self._switches[link.a[0]].is_bond]
         self._up = {_end(host.switch, host.port) for host in hosts if host.up}
@@ -61,13 +64,18 @@ class PortBlocker:
         """Replace the delays of all ports."""
         self._ports.clear()
         self._ports_of.clear()
+        self._restarting.clear()
         for switch in switches:
             for port in switch.ports:
-                if port.delay is not None or port.negotiation_s:
+                has_delay = port.delay is not None or port.negotiation_s
+                if has_delay or switch.restart_delay:
                     end, peer = _end(switch.name, port.name), _end(port.peer, port.peer_port)
-                    self._ports[end] = port
                     self._peers[end], self._peers[peer] = peer, end
+                if has_delay:
+                    self._ports[end] = port
                     self._ports_of[port.peer].append(end)
+                if switch.restart_delay:
+                    self._restarting[end] = replace(port, delay=switch.restart_delay, negotiation_s=0.0)
         for host in self._hosts:
             if self._switches[host.switch].is_bond:
                 self._ports_of[host.name] = self._ports_of[host.switch]
@@ -81,6 +89,9 @@ class PortBlocker:
             return self._block([end for end in action.ends if end in self._ports], action, action.at_s)
         if action.kind is ActionKind.RESTART_NODE:
             return self.block_host(action, action.at_s)
+        if action.kind is ActionKind.RESTART_SWITCH:
+            ends = [end for end in self._restarting if end.device == action.target and end in self._up]
+            return self._block(ends, action, action.at_s)
         return []
 
     def block_host(self, action: Action, since_s: float) -> list[Action]:
@@ -93,9 +104,10 @@ class PortBlocker:
         vlans: dict[tuple[str, str], list[End]] = defaultdict(list)
         for end in ends:
             vlans[self._switches[end.device].chassis, end.port].append(end)
+        is_restart = cause.kind is ActionKind.RESTART_SWITCH
         actions = []
         for (chassis, _), own in vlans.items():
-            port = self._ports[own[0]]
+            port = (self._restarting if is_restart else self._ports)[own[0]]
             # A suspended port resumes only when LACP has already converged.
             negotiation_s = 0.0 if cause.kind is ActionKind.IMPAIR else port.negotiation_s
             negotiated_s = round(since_s + negotiation_s, 9)
@@ -106,7 +118,7 @@ class PortBlocker:
             else:
                 until_s = round(negotiated_s + port.delay.delay_s, 9)
                 reason = f"it is not an edge port ({port.delay.setting}, {port.delay.line})"
-                after = "LACP has converged" if negotiation_s else "link-up"
+                after = "LACP has converged" if negotiation_s else "the restart" if is_restart else "link-up"
                 text = f"{SPANNING_TREE_PREFIX}{name} blocks for {seconds(port.delay.delay_s)} after {after}"
             block = PortBlock(
                 ends=tuple(own),
@@ -167,7 +179,8 @@ class PortBlocker:
                     self._up.add(end)
                 else:
                     self._up.discard(end)
-                    self._timers.pop(end, None)
+                    if end in self._ports:  # no link-up would end the block of any other port
+                        self._timers.pop(end, None)
             return action
         if action.block is not None:
             return self._follow_block(action, action.block)
@@ -180,7 +193,10 @@ class PortBlocker:
     def _reconfigure(self, action: Action) -> Action:
         """Take over the new delays. A blocking port that has become an edge port forwards at once."""
         self._read_delays(action.switches)
-        released = sorted(self._blocked - self._ports.keys(), key=lambda end: (end.device, end.port))
+        released = sorted(
+            self._blocked - self._ports.keys() - self._restarting.keys(),
+            key=lambda end: (end.device, end.port),
+        )
         for end in released:
             self._blocked.remove(end)
             self._timers.pop(end, None)

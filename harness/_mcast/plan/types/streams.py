@@ -9,6 +9,7 @@ from enum import Enum
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.firewall.packet import UDP
 from _mcast.net.wire.membership import Address
+from .devices import PlanHost
 from .optional import optional
 
 ROUNDING = 1e-6
@@ -77,6 +78,12 @@ class PlanStream:
     def is_host_local(self) -> bool:
         """Whether the datagrams never leave the sender, as with IPv4 multicast at TTL 0 on Linux 6.18."""
         return self.cast is Cast.MULTICAST and self.group.version == 4 and self.ttl == 0
+
+    def exceeds_source_limit(self, host: PlanHost) -> bool:
+        """Return whether a host's socket cannot join all other senders. IPv6 has a system-wide limit."""
+        if not self.source_specific or self.group.version != 4:
+            return False
+        return sum(sender != host.name for sender in self.senders) > host.most_sources
 
     def sequence_at(self, at_s: float) -> int:
         """Return the number of datagrams that each sender has sent before ``at_s``."""

@@ -67,6 +67,14 @@ def plan_programs(
             )
 
 
+def program_hosts(variant: LoadedVariant, names: Names) -> set[str]:
+    """Return the hosts that run a program. ``plan_programs`` reports the errors in their selection."""
+    hosts: set[str] = set()
+    for program in variant.scenario.programs.values():
+        hosts.update(names.who(program.on, (), ErrorCollector(variant), everyone=names.nodes))
+    return {node for node in names.nodes if not hosts.isdisjoint(names.interfaces_of(node))}
+
+
 def hosts_of_program(
     programs: tuple[PlanProgram, ...],
     name: str,

@@ -33,6 +33,19 @@ def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, froz
     }
 
 
+def check_source_limits(hosts: Iterable[PlanHost], tools: Iterable[PlanTool], errors: ErrorCollector) -> None:
+    """Check that each host can join the sources of its tools, which would otherwise exit at their start."""
+    by_name = {host.name: host for host in hosts if not host.has_linux_state}
+    for tool in tools:
+        for stream in tool.answers():
+            receivers = (by_name[name] for name in stream.receivers if name in by_name)
+            if host := next(filter(stream.exceeds_source_limit, receivers), None):
+                problem = (
+                    f"{tool.name} joins more than {host.most_sources} sources on one socket of {host.name}"
+                )
+                errors.add(("traffic", tool.name), f'{problem}; raise "igmp_max_msf" on the nodes', key=True)
+
+
 def check_ports(
     hosts: Iterable[PlanHost],
     streams: Collection[PlanStream],

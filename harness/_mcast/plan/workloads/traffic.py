@@ -8,7 +8,7 @@ is recorded.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import replace
 
 from _mcast.net.protocols.firewall.packet import UDP, VRRP
@@ -73,9 +73,16 @@ class Streams:
 
 
 def plan_streams(
-    traffic: dict[str, Traffic], names: Names, times: TimeResolver, errors: ErrorCollector
+    traffic: dict[str, Traffic],
+    names: Names,
+    times: TimeResolver,
+    errors: ErrorCollector,
+    with_programs: Container[str],
 ) -> tuple[PlanStream, ...]:
     """Plan all streams of a scenario, numbering them from 1.
+
+    The hosts in ``with_programs`` are not default receivers, because Linux would deliver the group to a
+    program whose own join has failed.
 
     The ``watchers`` field is still empty, and a stream has no end time unless the scenario file sets one.
     """
@@ -89,6 +96,9 @@ def plan_streams(
             streams = _mesh(name, written, start_s, stop_s, names, errors)
         else:
             stream = _stream(name, written, start_s, stop_s, names, errors)
+            if "receivers" not in written.model_fields_set:
+                receivers = tuple(host for host in stream.receivers if host not in with_programs)
+                stream = replace(stream, receivers=receivers)
             streams = tuple(replace(stream, group=group) for group in written.all_groups)
         found += [phase for stream in streams for phase in _phases(stream, names.starts)]
     return tuple(replace(stream, number=number) for number, stream in enumerate(found, start=1))
@@ -158,6 +168,8 @@ def _stream(
     if not senders and len(errors) == before:
         errors.add((*loc, "senders"), f"no host sends {name}")
     protocol, port = (VRRP, 0) if written.pattern == "keepalived" else (UDP, written.port)
+    if protocol == VRRP and "port" in written.model_fields_set:
+        errors.add((*loc, "port"), 'VRRP (IP protocol 112) has no ports; remove "port"', key=True)
     return PlanStream(
         name=name,
         number=0,

@@ -155,7 +155,7 @@ class Bond(Strict):
         1,
         ge=0,
         le=MAX_RESEND_IGMP,
-        description="The number of times that memberships are reported after a failover.",
+        description="The number of times that the bond's host reports its memberships after a failover.",
     )
     port: str | None = Field(
         None,

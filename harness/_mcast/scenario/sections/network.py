@@ -67,7 +67,7 @@ _STARTS = (
 _IMAGE = 'The name of an entry under "images", from which the host runs its programs and installed tools.'
 _REPLACED_BY_INIT = (
     "linux", "firewall", "starts", "host", "querier", "mld_querier", "rp_filter", "igmp_version",
-    "mld_version", "igmp_max_memberships",
+    "mld_version", "igmp_max_memberships", "igmp_max_msf",
 )  # fmt: skip
 _LINUX = "Native commands and files for the host. Only labs can apply them."
 _EMULATED_HOST_HINTS = {
@@ -136,7 +136,8 @@ class Nodes(Plugged):
         None,
         description=(
             "The rp_filter sysctl. With 1, an interface drops a packet if the reply would leave through "
-            "another interface. Defaults to 0."
+            "another interface. With 2, it drops a packet while it has no address. Defaults to 2, as with "
+            "systemd, or to 0 on a node without a default route."
         ),
     )
     igmp_version: Literal[1, 2, 3] | None = Field(
@@ -152,6 +153,15 @@ class Nodes(Plugged):
         description=(
             "The igmp_max_memberships sysctl: the maximum number of IPv4 groups that one socket can join. "
             "Each stream uses one socket."
+        ),
+    )
+    igmp_max_msf: int | None = Field(
+        None,
+        ge=1,
+        le=MAX_NODES,
+        description=(
+            "The igmp_max_msf sysctl: the maximum number of sources that one socket can join for an IPv4 "
+            "group. Defaults to 10."
         ),
     )
     host: EmulatedHost | None = Field(
@@ -217,13 +227,11 @@ class Nodes(Plugged):
     @model_validator(mode="after")
     def _check_interfaces(self) -> Self:
         if self.nics is None:
-            for key in ("default_route", "rp_filter"):
-                if getattr(self, key) not in {None, _NO_ROUTE}:
-                    message = (
-                        f'"{key}" only applies to a node with several interfaces; define the interfaces '
-                        'under "nics"'
-                    )
-                    raise ValueError(message)
+            if self.default_route not in {None, _NO_ROUTE}:
+                raise ValueError(
+                    '"default_route" only applies to a node with several interfaces; define the interfaces '
+                    'under "nics"'
+                )
             return self
         _check_nics(self)
         if self.default_route not in {None, _NO_ROUTE, *self.nics}:
@@ -277,11 +285,12 @@ class Router(Strict):
             "is always forwarded."
         ),
     )
-    unicast_routes: OnOff = Field(
-        True,
+    unicast_routes: OnOff | None = Field(
+        None,
         description=(
             'Whether the router has static routes to the hosts behind other routers. With "off", it reaches '
-            "only its own subnets until a routing daemon or a command adds routes."
+            "only its own subnets until a routing daemon or a command adds routes. By default, it has "
+            "these routes until a program starts on it."
         ),
     )
     forwarding: Literal["static", "members"] | None = Field(
@@ -347,7 +356,7 @@ class Router(Strict):
         if self.forwarding and "routes" not in self.model_fields_set:
             raise ValueError('"forwarding" has no effect without multicast routes; add "routes: on"')
         if self.nics is None:
-            if self.routes or not self.unicast_routes:
+            if self.routes or self.unicast_routes is False:
                 key = "routes" if self.routes else "unicast_routes"
                 raise ValueError(
                     f'"{key}" requires a router with several interfaces; define the interfaces under "nics"'

@@ -40,7 +40,10 @@ class Stream(Patterned):
     senders: HostSelection = Field(
         ("all",), description="The sending nodes. Each node sends its own datagrams."
     )
-    receivers: HostSelection = Field(("all",), description="The nodes that join the group at the start.")
+    receivers: HostSelection = Field(
+        ("all",),
+        description="The nodes that join the group at the start. Defaults to all nodes that run no program.",
+    )
     source_specific: bool = Field(
         False, description="Whether receivers join (source, group) for every sender."
     )

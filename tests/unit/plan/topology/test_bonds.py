@@ -155,7 +155,7 @@ BRIDGED = (
 )
 
 
-def test_bridge_bond_failover_triggers_reports_from_its_nodes(planned):
+def test_bridge_bond_failover_triggers_no_reports_from_its_guests(planned):
     plan = planned("{at: 10s, link_down: [br1, sw1]}", *BRIDGED)
     assert [(link.a, link.b, link.carries) for link in plan.links if "br1" in str(link)] == [
         (("br1", "p3"), ("br1.bond", "bond0"), True),
@@ -163,7 +163,7 @@ def test_bridge_bond_failover_triggers_reports_from_its_nodes(planned):
         (("br1.bond", "eno2"), ("sw2", "p2"), False),
     ]
     assert changes_over(plan, "br1.bond") == [(10.1, "eno2")]
-    assert (reports(plan), reports(plan, "n3"), reports(plan, "n2")) == ([10.1], [10.1], [])
+    assert (reports(plan), reports(plan, "n3"), reports(plan, "n2")) == ([], [], [])
 
 
 def test_hashed_bond_on_bridge_is_one_link(planned):

@@ -81,7 +81,7 @@ def test_default_interface_is_preferred_within_one_network(planned):
             "n: {count: 2, default_route: eth0, ",
             "default_route must be one of the node's interfaces: ens1, ens2",
         ),
-        ("clerk: {on: office}", "clerk: {on: office, rp_filter: 1}", "a node with several interfaces"),
+        ("clerk: {on: office}", "clerk: {on: office, default_route: eth0}", "a node with several interfaces"),
         ("clerk: {on: office}", "clerk: {}", 'missing key "on"'),
         ("to: n.ens2", "to: n.ens3", 'unknown node "n.ens3"; did you mean "n.ens2"?'),
     ],

@@ -11,6 +11,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
 from itertools import count
 from pathlib import Path
@@ -20,12 +21,12 @@ from typing import Self
 from _mcast.errors import LabError
 from _mcast.net.wire import ipv6
 from _mcast.net.wire.membership import Address
-from _mcast.plan.topology.static_routes import ABSENT_GATEWAY
+from _mcast.plan.topology.static_routes import ABSENT_GATEWAY, StaticRoute
 from ..linux import host_ipv6, link_states, messages
 from ..linux.link_states import LinkState, OperState
 from ..linux.messages import HostSettings
 from ..linux.namespaces import inside, raise_fd_limit, switching_namespaces
-from ..linux.netlink import NetlinkSocket
+from ..linux.netlink import NetlinkSocket, RefusedError
 from ..linux.sockets import INTERFACE, INTERFACE_INDEX
 from .bundles import Bundles
 from .veth_wiring import VethWiring
@@ -408,6 +409,19 @@ class Fabric:
             batch += _routes(spec) if present else ()
         self._host_request(host, batch)
 
+    def static_routes(self, host: str) -> tuple[StaticRoute, ...]:
+        """Return the routes that the lab gives to the interface of a plain host."""
+        return self._hosts[host].static_routes
+
+    def set_static_routes(self, host: str, routes: tuple[StaticRoute, ...]) -> None:
+        """Replace the routes that the lab gives to the interface of a plain host, now and after a boot."""
+        spec = self._hosts[host]
+        self._hosts[host] = replace(spec, static_routes=routes)
+        removals = [messages.static_route(spec.index, route, gone=True) for route in spec.static_routes]
+        for message in (*removals, *(messages.static_route(spec.index, route) for route in routes)):
+            with suppress(RefusedError):  # a command may have removed the route, or set the interface down
+                self._host_request(host, (message,))
+
     def renew_addresses(self, host: str) -> None:
         """Remove and re-add a host's IPv6 addresses.
 
@@ -436,12 +450,9 @@ def _configure(host: HostSpec) -> None:
     """Configure a host's interface and bring it up. Must be called inside the host's namespace."""
     if host.inet6 is not None:
         host_ipv6.write_settings(host.interface, host.inet6)
-    if (
-        host.node or host.strict_reverse_path or host.loses_address
-    ):  # the larger value applies, and new namespaces inherit
+    if host.rp_filter is not None:  # the larger value applies, and Mininet's namespaces inherit both
         (_IPV4_SETTINGS / "all/rp_filter").write_text("0", encoding="ascii")
-        own = str(int(host.strict_reverse_path))
-        (_IPV4_SETTINGS / host.interface / "rp_filter").write_text(own, encoding="ascii")
+        (_IPV4_SETTINGS / host.interface / "rp_filter").write_text(str(host.rp_filter), encoding="ascii")
     if host.forwards:
         _forward(host)
     settings = HostSettings(

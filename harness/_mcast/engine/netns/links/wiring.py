@@ -110,9 +110,8 @@ class HostSpec:
     """The routes of a plain host, which replace ``default_route`` and ``unreachable``."""
     link_local: IPv6Address | None = None
     """A link-local address that is usable at once, for a host without ``inet6``."""
-    strict_reverse_path: bool = False
-    loses_address: bool = False
-    """Whether a step may remove the address, after which even a loose reverse path filter drops packets."""
+    rp_filter: int | None = None
+    """The mode of the reverse path filter, or None if the mode makes no difference."""
     bridged: bool = False
     """Whether the host's interface is a bridge whose only port is the host's veth interface
     (``HOST_BRIDGE_PORT``).

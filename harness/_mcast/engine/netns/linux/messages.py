@@ -30,6 +30,7 @@ RTM_NEWLINK = 16
 RTM_NEWADDR = 20
 RTM_DELADDR = 21
 RTM_NEWROUTE = 24
+_RTM_DELROUTE = 25
 RTM_NEWNEIGH = 28
 
 _CHANGE = NLM_F_REQUEST | NLM_F_ACK
@@ -447,11 +448,12 @@ def route(index: int, to: Address, *, gateway: IPv4Address | None = None) -> byt
     return _route(index, destination, gateway, metric=0 if gateway is None else _GATEWAY_METRIC)
 
 
-def static_route(index: int, planned: StaticRoute) -> bytes:
-    """Return the message that adds or replaces a route of a plain host."""
+def static_route(index: int, planned: StaticRoute, *, gone: bool = False) -> bytes:
+    """Return the message that adds, replaces or removes a route of a plain host."""
     metric = _LAST_RESORT_METRIC if planned.is_last_resort else 0
+    is_connected = planned.is_gateway_connected
     return _route(
-        index, planned.destination, planned.gateway, metric=metric, is_connected=planned.is_gateway_connected
+        index, planned.destination, planned.gateway, metric=metric, is_connected=is_connected, gone=gone
     )
 
 
@@ -462,6 +464,7 @@ def _route(
     *,
     metric: int,
     is_connected: bool = False,
+    gone: bool = False,
 ) -> bytes:
     message = rtmsg()
     message["family"] = socket.AF_INET if to.version == 4 else socket.AF_INET6
@@ -477,6 +480,8 @@ def _route(
     if metric:
         attributes.append(("RTA_PRIORITY", metric))
     message["attrs"] = attributes
+    if gone:
+        return encode_change(message, _RTM_DELROUTE)
     return encode(message, RTM_NEWROUTE, _CHANGE | NLM_F_CREATE | NLM_F_REPLACE)
 
 

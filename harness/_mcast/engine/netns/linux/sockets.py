@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
+from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.net.sockets import groups
 from _mcast.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
 from _mcast.net.sockets.groups import InterfaceSelector, sockaddr
@@ -156,14 +157,14 @@ def change_membership(
             groups.change_membership(sock, group, via, joined=joined, source=source)
 
 
-def allow_sources(count: int) -> None:
-    """Set how many source filters an IPv4 socket in this namespace may have (10 by default)."""
-    Path("/proc/sys/net/ipv4/igmp_max_msf").write_text(str(count), encoding="ascii")
-
-
-def allow_memberships(count: int) -> None:
-    """Set how many groups an IPv4 socket of this namespace may join (20 by default)."""
-    Path("/proc/sys/net/ipv4/igmp_max_memberships").write_text(str(count), encoding="ascii")
+def set_socket_limits(host: PlanHost) -> None:
+    """Set how many groups and sources an IPv4 socket of this namespace may join, if a host specifies that."""
+    if host.most_memberships:
+        Path("/proc/sys/net/ipv4/igmp_max_memberships").write_text(
+            str(host.most_memberships), encoding="ascii"
+        )
+    if host.most_sources != MAX_SOURCES_PER_SOCKET[4]:
+        Path("/proc/sys/net/ipv4/igmp_max_msf").write_text(str(host.most_sources), encoding="ascii")
 
 
 def announce(interface: str) -> None:

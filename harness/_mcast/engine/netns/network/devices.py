@@ -48,6 +48,7 @@ from ..switches.vxlan import VxlanSwitch
 from .drivers import DriverFactory, SwitchDriver
 from .host_helpers import HostHelpers
 from .kernel_bonds import KernelBonds
+from .lab_routes import LabRoutes
 from .live_ports import LivePorts
 from .native_trees import NativeTrees
 from .neighbours import StaticNeighbours
@@ -87,6 +88,7 @@ class Devices:
         self._real = RealDevices(plan, possible=wiring is VethWiring)
         self._fabric = fabric_of(plan, wiring, self._real)
         self._neighbours = StaticNeighbours(plan, self._fabric)
+        self.routes = LabRoutes(plan, self._fabric, self._neighbours, clock, emit)
         self._state = HostStates(plan, self._fabric)
         self.on_build: Callable[[], None] = lambda: None
         """Called when the links exist, to configure hosts before their ports negotiate."""

@@ -205,9 +205,10 @@ class KernelBonds:
             return
         # The kernel speaks only for the stack in its own namespace, and knows no emulated memberships.
         for node in self._helpers.behind(name):
-            if node != bond.end.device:
+            is_on_bridge = node != bond.end.device
+            if is_on_bridge:
                 self._helpers.announce(node)
-            if node != bond.end.device or node in self._helpers.emulated:
+            if self._plan.host(node).owns_bridge if is_on_bridge else node in self._helpers.emulated:
                 for number in range(bond.options.resend_igmp):
                     due_s = self._loop.now() + number * REPORTS_EVERY_S
                     self._loop.call_at(due_s, partial(self._helpers.report_again, node))

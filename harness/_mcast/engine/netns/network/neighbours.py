@@ -43,6 +43,9 @@ class StaticNeighbours:
         self._scales_timers = plan.speed > 1 and bool(has_unicast)
         self._direct: set[tuple[str, Address, str]] = set()
         """The interface, address and address owner of each entry that does not lead to a router."""
+        self._routed: set[tuple[str, Address]] = set()
+        """The interface and address of each entry that leads to a router."""
+        self._unrouted = set(plan.unrouted_routers)
 
     def release(self, owner: str) -> None:
         """Remove the entries that the commands of a host can invalidate, so that they are resolved normally.
@@ -64,6 +67,16 @@ class StaticNeighbours:
         for name, commands in removals.items():
             with inside(self._fabric.host_fd(name)):
                 run_commands(commands)
+
+    def remove_next_hops(self, router: str) -> None:
+        """Remove the entries with which a router reaches the hosts behind other routers, and add no more."""
+        self._unrouted.add(router)
+        removals = []
+        for host in self._plan.interfaces_of(router):
+            addresses = (address for interface, address in self._routed if interface == host.name)
+            removals += [command("ip", "neighbour", "del", to, "dev", host.interface) for to in addresses]
+        with inside(self._fabric.host_fd(router)):
+            run_commands(removals)
 
     def add_to(self, names: tuple[str, ...]) -> None:
         """Add the entries on those of the named hosts that send or forward unicast, and set the timers."""
@@ -144,8 +157,10 @@ class StaticNeighbours:
                 if only_routed or self._dynamic & {host.owner, other.owner}:
                     continue
                 self._direct.add((interface, address, other.owner))
-            elif not host.has_unicast_routes or (self._has_gateways and address.version == 4):
+            elif host.owner in self._unrouted or (self._has_gateways and address.version == 4):
                 continue
+            else:
+                self._routed.add((interface, address))
             by.setdefault(interface, []).append((address, neighbour.mac))
         for interface, found in by.items():
             self._fabric.set_neighbours(interface, found)

@@ -123,7 +123,6 @@ def _host_spec(host: PlanHost, plan: Plan, bundle: BundleSpec | None, index: int
         address=host.address,
         prefix_length=configured_prefix_length(host, plan, is_plain=False),
         ipv6=plan.ipv6,
-        loses_address=host.name in plan.changed_interfaces,
         switch=host.switch,
         port=host.port,
         port_mac=port.mac,
@@ -138,12 +137,23 @@ def _host_spec(host: PlanHost, plan: Plan, bundle: BundleSpec | None, index: int
         interface=host.interface,
         index=index,
         node=host.node,
-        strict_reverse_path=host.strict_reverse_path,
+        rp_filter=_rp_filter(host, plan),
         forwards=host.forwards,
         bridged=any(host.name in vxlan.on_port for vxlan in plan.vxlans),
         bundle=bundle,
         managed=host.managed,
     )
+
+
+def _rp_filter(host: PlanHost, plan: Plan) -> int | None:
+    """Return the filter mode that a lab sets. The loose mode acts only without an address or a route.
+
+    A host whose own commands describe its state starts with the kernel's default instead of systemd's.
+    """
+    is_observed = has_plain_hosts(plan) and not host.has_linux_state
+    if is_observed or host.strict_reverse_path or host.name in plan.changed_interfaces:
+        return host.rp_filter
+    return 0 if host.node else None
 
 
 def _as_plain_host(spec: HostSpec, plan: Plan, static: StaticRoutes) -> HostSpec:

@@ -32,7 +32,7 @@ class LiveTimeline:
         self._loop = loop
         self._clock = clock
         self._on_error = on_error
-        self._plan: Plan | None = None
+        self._actions: list[Action] = []
         self.executed = 0
 
     def follow(self, plan: Plan, now_s: float) -> list[Action]:
@@ -40,22 +40,35 @@ class LiveTimeline:
 
         The actions that are already due are executed and returned. The remaining actions are scheduled.
         """
-        self._plan = plan
+        self._actions = actions = self._in_order_of_execution(plan, now_s)
         execute = self._executor(plan)
-        due = [action for action in plan.actions[self.executed :] if action.at_s <= now_s]
+        due = [action for action in actions[self.executed :] if action.at_s <= now_s]
         self.executed += len(due)
-        for number in range(self.executed, len(plan.actions)):
-            when_s = self._clock.real(plan.actions[number].at_s)
-            self._loop.call_at(when_s, partial(self._execute_scheduled, execute, plan, number))
+        for number in range(self.executed, len(actions)):
+            when_s = self._clock.real(actions[number].at_s)
+            self._loop.call_at(when_s, partial(self._execute_scheduled, execute, actions, number))
         for action in due:
             execute(action)
         return due
 
-    def _execute_scheduled(self, execute: Callable[[Action], None], plan: Plan, number: int) -> None:
+    def _in_order_of_execution(self, plan: Plan, now_s: float) -> list[Action]:
+        """Return the actions of a plan, beginning with those that have been executed.
+
+        A real-time lab can execute an action that is later than ``now_s`` while a test plans its step.
+        """
+        early = [action for action in self._actions[: self.executed] if action.at_s > now_s]
+        keys = {(action.at_s, action.kind, action.text) for action in early}
+        others = [action for action in plan.actions if (action.at_s, action.kind, action.text) not in keys]
+        before = self.executed - len(early)
+        return [*others[:before], *early, *others[before:]]
+
+    def _execute_scheduled(
+        self, execute: Callable[[Action], None], actions: list[Action], number: int
+    ) -> None:
         """Execute a scheduled action, unless its plan has been replaced in the meantime."""
-        if plan is self._plan and number == self.executed:
+        if actions is self._actions and number == self.executed:
             self.executed += 1
             try:
-                execute(plan.actions[number])
+                execute(actions[number])
             except (HarnessError, OSError) as error:
                 self._on_error(error)

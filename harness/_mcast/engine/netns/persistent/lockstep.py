@@ -69,6 +69,7 @@ class Lockstep:
         *,
         streams: LiveTraffic,
         accept_commands: Callable[[AcceptCommands, LiveTimeline], CommandRelay],
+        on_daemon: Callable[[str, str], None],
     ) -> None:
         self._networks = networks
         self._streams = streams
@@ -83,7 +84,7 @@ class Lockstep:
 
         In a real-time lab, programs can also produce output between requests.
         """
-        self._programs = Supervisor(power, settings, networks, loop, clock, self._observe)
+        self._programs = Supervisor(power, settings, networks, loop, clock, self._observe, on_daemon)
         self._timeline = LiveTimeline(executor, loop, clock, _raise)
 
     def serve(

@@ -70,8 +70,10 @@ class ProcessTable:
         """Kill, stop or continue all descendants of a program, or send another signal to its process group.
 
         Process 1 of a container is responsible for forwarding other signals. Return False if a descendant
-        may have missed a signal that was meant for it.
+        may have missed a signal that was meant for it. For signal 0, return whether a descendant is alive.
         """
+        if number == 0 and is_visible():
+            return not all(map(is_exiting, self._descendants([program])))
         if number in _SIGNALS_FOR_DESCENDANTS and is_visible():
             if number == signal.SIGKILL:  # no process may react to the death of another
                 _signal_each(lambda: self._descendants([program]), signal.SIGSTOP)

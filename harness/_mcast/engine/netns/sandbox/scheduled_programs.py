@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import signal
 import stat
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 
 from _mcast.analysis.observations.model import Record, Remark
@@ -45,6 +45,7 @@ class ScheduledPrograms:
         loop: Loop,
         clock: Clock,
         emit: Emit,
+        on_daemon: Callable[[str, str], None],
     ) -> None:
         self._plan = plan
         self._directory = settings.directory
@@ -57,7 +58,7 @@ class ScheduledPrograms:
         """The programs that are being stopped, each mapped to whether it must restart after it exits."""
         self._waiting: dict[_Key, None] = {}
         """The programs that start when their paused host resumes."""
-        self._supervisor = Supervisor(power, settings, networks, loop, clock, self._observe)
+        self._supervisor = Supervisor(power, settings, networks, loop, clock, self._observe, on_daemon)
 
     def start(self) -> None:
         """Schedule the first start of the programs that start with their hosts."""

@@ -5,10 +5,11 @@ from __future__ import annotations
 import os
 import signal
 import tty
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from functools import partial
+from pathlib import PurePosixPath
 
 from _mcast.analysis.observations.program_records import (
     KILLED_BY_RESET,
@@ -42,6 +43,22 @@ _MIN_LINE_COST = 100
 This minimum ensures that the limit also bounds the number of records.
 """
 _ENDING_SIGNALS = frozenset({signal.SIGTERM, signal.SIGKILL, signal.SIGINT, signal.SIGQUIT, signal.SIGABRT})
+_DIAGNOSTIC_TOOLS = frozenset(
+    {
+        "bridge",
+        "conntrack",
+        "dumpcap",
+        "ip",
+        "mtr",
+        "ping",
+        "ss",
+        "tcpdump",
+        "tracepath",
+        "traceroute",
+        "tshark",
+    }
+)
+"""The programs that are not daemons, even if they run in the background."""
 
 
 @dataclass(slots=True, kw_only=True, eq=False)
@@ -55,6 +72,7 @@ class _Process:
     stop_signal: int
     is_command: bool = False
     has_terminal: bool = False
+    may_leave_daemon: bool = False
     streams: list[_Stream] = field(default_factory=list)
     printed: int = 0
     is_running: bool = True
@@ -75,7 +93,11 @@ class _Stream:
 
 
 class Supervisor:
-    """Starts, signals and observes the user programs of one lab. ``close`` kills all of them."""
+    """Starts, signals and observes the user programs of one lab. ``close`` kills all of them.
+
+    ``on_daemon`` receives the host and the name of each program that is about to start in the background, and
+    of each command that has exited and left processes behind.
+    """
 
     def __init__(
         self,
@@ -85,7 +107,9 @@ class Supervisor:
         loop: Loop,
         clock: Clock,
         emit: Emit,
+        on_daemon: Callable[[str, str], None],
     ) -> None:
+        self._on_daemon = on_daemon
         self._settings = settings
         self._networks = networks
         self._loop = loop
@@ -117,6 +141,9 @@ class Supervisor:
             stop_signal = image.stop_signal
         identity = {PROGRAM_VARIABLE: f"{request.program} on {request.host}", "MCAST_NODE": request.host}
         request = replace(request, environment={**request.environment, **identity})
+        is_tool = PurePosixPath(request.argv[0]).name in _DIAGNOSTIC_TOOLS and "exec" not in request.argv
+        if request.terminal and not is_tool:
+            self._on_daemon(request.host, request.program)
         at_s = self._clock.now()
         with ExitStack() as theirs, ExitStack() as ours:
             stdin = theirs.enter_context(os.fdopen(memfd_create("stdin"), "w+b"))
@@ -139,6 +166,7 @@ class Supervisor:
             may_exit=request.may_exit,
             is_command=request.is_command,
             has_terminal=request.terminal,
+            may_leave_daemon=not (request.terminal or is_tool),
             stop_signal=stop_signal,
         )
         self._processes.append(process)
@@ -226,6 +254,8 @@ class Supervisor:
                     if process.host in self._consoles:
                         self._drain(self._consoles[process.host])
                     self._drain(process)
+                    if process.may_leave_daemon and self._sandboxes.signal(group, 0):
+                        self._on_daemon(process.host, process.program)
                     self._record_exit(process, status, self._describe_exit(process, status))
         self._processes = [process for process in self._processes if process.is_running or process.streams]
 

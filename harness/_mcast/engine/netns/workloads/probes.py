@@ -21,7 +21,6 @@ from _mcast.engine.common.corosync_log import reject_request
 from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
 from _mcast.engine.common.probe_programs import KINDS, programs_of
 from _mcast.engine.common.probe_records import HostToolRecorder, ToolRecords
-from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.net.sockets.groups import InterfaceSelector, change_membership
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
@@ -35,7 +34,7 @@ from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
 from _mcast.scenario.cluster_config.corosync_safety import has_quorum_device
 from ..linux.interfaces import interface_of
-from ..linux.sockets import allow_sources, announce
+from ..linux.sockets import announce
 from ..network.devices import Devices
 from ..recording.clock import Clock
 from .builtin_node import BuiltinNode
@@ -124,7 +123,6 @@ class Probes:
             for name in tool.parties:
                 with self._devices.enter_host(name):
                     announce(interface_of(self._plan.host(name)))
-                self.allow_sources(self._plan.host(name).owner)
             for hosted in programs_of(self._plan, tool, self._plan.seed, installed=tool.made is Made.SYSTEM):
                 self._parts.append((hosted, self._part(tool, hosted, records)))
         outages = find_outages(self._plan.actions)
@@ -140,14 +138,6 @@ class Probes:
             if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER:
                 part.start()
                 self._loop.wait_for(part.is_bound, _BIND_TIMEOUT_S, part.unbound)
-
-    def allow_sources(self, node: str) -> None:
-        """Raise a node's limit on source filters if a tool joins more sources than the default allows."""
-        replies = (stream for tool in self._plan.tools if tool.version == 4 for stream in tool.answers())
-        count = max((len(stream.senders) for stream in replies if stream.source_specific), default=0)
-        if count > MAX_SOURCES_PER_SOCKET[4]:
-            with self._devices.enter_host(node):
-                allow_sources(count)
 
     def _part(self, tool: PlanTool, hosted: ScheduledProgram, records: ToolRecords) -> Part:
         account, devices = records.of(hosted.host), self._devices

@@ -25,7 +25,6 @@ from typing import Protocol
 from _mcast.analysis.observations.membership import INTERFACE_CHANGED
 from _mcast.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
 from _mcast.engine.common.base import Emit
-from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.net.sockets.groups import InterfaceSelector
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import newly_dropped
@@ -38,8 +37,6 @@ from ..linux.error_hints import SystemCallError
 from ..linux.interfaces import find_address, interface_of
 from ..linux.sockets import (
     PORTLESS_HEADER,
-    allow_memberships,
-    allow_sources,
     announce,
     change_membership,
     index_of,
@@ -49,6 +46,7 @@ from ..linux.sockets import (
     overflows,
     payload_at,
     portless_payload,
+    set_socket_limits,
 )
 from ..recording.clock import Clock, to_microseconds
 from .batch_receive import BatchReader
@@ -173,8 +171,7 @@ class TrafficSockets:
             self._sending.clear()
         for host in self._plan.hosts:
             with self._enter(host.name):
-                if host.most_memberships:
-                    allow_memberships(host.most_memberships)
+                set_socket_limits(host)
                 self._indexes |= _find_indexes(host, by_address=host.has_linux_state)
                 self._open_host(host)
 
@@ -203,8 +200,8 @@ class TrafficSockets:
                 self._indexes |= indexes
                 if has_moved:
                     self._moved.add(host.name)
-                if is_new and host.most_memberships:
-                    allow_memberships(host.most_memberships)
+                if is_new:
+                    set_socket_limits(host)
                 if has_moved and not is_new:
                     self._follow_interface(host)
                 self._record_stranded(host, {index for index, _ in socket.if_nameindex()})
@@ -300,9 +297,6 @@ class TrafficSockets:
             sock = open_portless_receiver(address, stream.protocol, index)
         self._receivers[ear] = sock
         self._loop.watch(sock.fileno(), lambda: self._read_socket(sock, host.name, own, stream))
-        count = len(stream.senders)
-        if stream.source_specific and address.version == 4 and count > MAX_SOURCES_PER_SOCKET[4]:
-            allow_sources(count)
 
     def _receiver_key(self, host: PlanHost, stream: PlanStream) -> ReceiverKey:
         """Return the key of the socket on which a host receives a stream."""
@@ -425,6 +419,9 @@ class TrafficSockets:
         try:
             change_membership(sock, stream.group, via, joined=joined, sources=sources)
         except OSError as error:
+            if joined and error.errno == errno.ENOBUFS and stream.exceeds_source_limit(host):
+                change_membership(sock, stream.group, via, joined=False, sources=None)  # the earlier sources
+                return errno.errorcode[errno.ENOBUFS]
             if host.most_memberships and joined and error.errno == errno.ENOBUFS:
                 return errno.errorcode[errno.ENOBUFS]
             if not via.index and joined and error.errno == errno.ENODEV:
