@@ -150,7 +150,7 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     host = case.network.hosts[case.receiver]
     hop = Hop(kind=HopKind.RECEIVER, device=host.name, port="eth0", passes=True, why="")
     needs_address = case.stream.cast is Cast.UNICAST or (
-        host.strict_reverse_path and case.stream.group.version == 4
+        host.rp_filter > 0 and case.stream.group.version == 4
     )
     if not delivered and (why := describe_unusable_address(case, host.name, needs_address=needs_address)):
         return _stopped_hop(case, hop, why)

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from _mcast.net.protocols.causes import UNEXPLAINED, CauseKind
 from _mcast.net.protocols.dialect import source_specific
 from _mcast.net.protocols.snooping_config import SnoopingConfig
-from _mcast.plan.resolve.device_names import bond_name
+from _mcast.plan.resolve.device_names import bond_name, domain_name
 from _mcast.plan.types.model import ActionKind, End
 from _mcast.scenario.source.duration import text as seconds
 from _mcast.text import count
@@ -229,7 +229,7 @@ def _not_reported_since(case: TracedDatagram, switch: str, since_s: float) -> It
         if why := case.network.describe_outage(cable, case.at_s):
             yield root_cause(why)
             return
-    changed = trace_last_failover(case.receiver, case.network.until(case.at_s))
+    changed = trace_last_failover(case.receiver, case.network.until(case.at_s)) or _trace_guest_failover(case)
     if changed is not None and changed[0] > since_s:
         yield from _if_explained(changed[1], _awaits_query(case, switch, changed[0]))
     else:
@@ -253,6 +253,21 @@ def trace_last_failover(host: str, steps: Iterable[ExecutedStep]) -> tuple[float
     return last.at_s, root_cause(
         f"the bond on {host} failed over at {last.when}{silent}",
         statement=f"the bond on {host} failed over at {format_time(last.at_s)}{silent}",
+    )
+
+
+def _trace_guest_failover(case: TracedDatagram) -> tuple[float, Evidence] | None:
+    """Like ``trace_last_failover``, but for the bond of the bridge on which the receiver is a guest."""
+    host = case.network.hosts[case.receiver]
+    bridge = case.network.switches[host.switch]
+    last = find_last_failover(
+        domain_name(bond_name(bridge.chassis), bridge.vlan), case.network.until(case.at_s)
+    )
+    if last is None or host.owns_bridge:
+        return None
+    return last.at_s, root_cause(
+        f"the bond of {bridge.chassis} failed over at {format_time(last.at_s)}, and {host.owner} is a guest, "
+        "which does not resend its membership reports (the host of a bridge NODE-NAME is NODE)"
     )
 
 

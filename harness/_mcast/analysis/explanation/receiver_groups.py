@@ -129,9 +129,12 @@ def _join_error(case: TracedDatagram) -> str:
         return (
             f'could not join {case.group}: its "linux" commands left it without its address, or set a limit'
         )
-    most = case.network.hosts[case.receiver].most_memberships
+    host = case.network.hosts[case.receiver]
+    most = host.most_memberships
     if error == "ENODEV":
         reason = "its interface was down or had no address at that time"
+    elif case.stream.exceeds_source_limit(host):
+        reason = f"a socket can join at most {count(host.most_sources, 'source')} (net.ipv4.igmp_max_msf)"
     elif case.stream.group.version == 6 or _count_groups(case) < most:
         reason = f"the kernel returned an error: {error}"
     else:

@@ -440,7 +440,9 @@ class Expectations:
             written.load if isinstance(written, Load) else written.to, (*loc, key)
         )
         if audience is Audience.MEMBERS and not self._has_members(judged, joiners):
-            self._errors.add((*loc, key), f"no host ever joins {judged[0].name}")
+            hint = '; a host with a program is a receiver only if you list it under "receivers"'
+            message = f"no host ever joins {judged[0].name}{hint if self._programs else ''}"
+            self._errors.add((*loc, key), message)
         window = self._window(written, loc, min(stream.start_s for stream in judged), duration_s)
         if window is None:
             return None

@@ -280,7 +280,7 @@ class FunctionSubject:
         options: Mapping[str, Any],
         parameters: str = "",
     ) -> None:
-        plan = LiveScenario(variant=variant, at_rest=True).plan()
+        plan = LiveScenario(variant=variant, at_rest=True, is_test=True).plan()
         self.space = FaultSpace(variant, plan, faults, _WINDOW)
         date = default_settings(Path(), planned_date=plan.date).start_date
         self._experiment = Experiment(
