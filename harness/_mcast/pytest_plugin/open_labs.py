@@ -18,7 +18,7 @@ from ..engine.common.programs import DATE_VARIABLE
 from ..engine.runner import backends
 from ..engine.runner.paths import relative_path
 from ..errors import HarnessError, HostError
-from ..reporting.text.assumptions import accept_hint
+from ..reporting.text.assumptions import accept_hint, counterexample_lines
 from ..testing.fixture import Lab
 from ..testing.fixture.session import LabHeldError
 from ..testing.lab_hooks import Opener
@@ -83,7 +83,7 @@ class OpenLabs:
             lab.check()
 
     def check(self, item: pytest.Item) -> None:
-        """Fail a passing test if a program has exited unexpectedly, or if strict mode finds an assumption."""
+        """Fail a passing test if a program has exited unexpectedly, or if its pass is withheld."""
         __tracebackhide__ = True
         search = getattr(item, "funcargs", {}).get(SEARCH_FIXTURE)
         if search is not None and not search.was_called:
@@ -93,6 +93,9 @@ class OpenLabs:
             if followed.is_open:
                 followed.lab.check()
             item.user_properties += [("accepted", str(entry)) for entry in followed.lab.accepted]
+            if found := followed.lab.counterexamples:
+                listed = "\n".join((*counterexample_lines(found), *accept_hint(found)))
+                pytest.fail(f"the test is unverified:\n{listed}", pytrace=False)
         if item.config.getoption("--harness-strict") and (assumptions := _open_assumptions(used)):
             listed = "\n".join((*map(str, assumptions), *accept_hint(assumptions)))
             pytest.fail(f"the test passed but depends on assumptions:\n{listed}", pytrace=False)
