@@ -59,11 +59,14 @@ def assess(
     return audit.apply(conclude(with_review(outcome, records, variant)))
 
 
-def assess_so_far(outcome: Outcome, history: History, variations: Variations | None) -> Outcome:
+def assess_so_far(
+    outcome: Outcome, history: History, variations: Variations | None, sent_from_s: float
+) -> Outcome:
     """Like ``assess``, but for one met expectation of a test that continues. Raises KeyboardInterrupt.
 
     The test can still check the later steps and harms. ``variations`` is None if the model cannot replay it.
+    ``sent_from_s`` is the time at which the test has started the stream.
     """
-    doubts = (*outcome.plan.doubtful_warnings, *find_untested_recoveries(history))
+    doubts = (*outcome.plan.doubtful_warnings, *find_untested_recoveries(history, sent_from_s))
     outcome = replace(outcome, review=Review(doubts=doubts))
     return outcome if variations is None else with_failing_run(outcome, history, variations)

@@ -200,8 +200,11 @@ def find_duplicates(variant: LoadedVariant, history: History) -> Iterator[Proble
             )
 
 
-def find_untested_recoveries(history: History) -> Iterator[Assumption]:
-    """Yield an assumption for each ``heals`` expectation whose stream lost nothing after the last fault."""
+def find_untested_recoveries(history: History, sent_from_s: float = 0.0) -> Iterator[Assumption]:
+    """Yield an assumption for each ``heals`` expectation whose stream lost nothing after the last fault.
+
+    ``sent_from_s`` is the time at which a Python test has started the stream.
+    """
     plan = history.plan
     for expectation in plan.expectations:
         if not isinstance(expectation, ExpectHeal):
@@ -211,10 +214,10 @@ def find_untested_recoveries(history: History) -> Iterator[Assumption]:
         fault = last_fault(plan, expectation.since_s, {*hosts, *expectation.subject.names})
         # A step that changes a setting can also be the repair, so the datagrams just before it count.
         margin_s = 2 * max(stream.period_s for stream in streams) + history.guard_s
-        from_s = 0.0 if fault is None else max(fault.at_s - margin_s, 0.0)
+        from_s = max(0.0 if fault is None else fault.at_s - margin_s, sent_from_s)
         selection = select(history, replace(expectation.subject, from_s=from_s))
         if selection.sent == selection.due and all(
-            _is_uninterrupted(history, pair) for pair in selection.pairs
+            _is_uninterrupted(history, pair, expectation.since_s - margin_s) for pair in selection.pairs
         ):
             reason = (
                 f"no datagram was lost after {phrases.format_time(0.0 if fault is None else fault.at_s)}, so "
@@ -230,7 +233,9 @@ def find_untested_recoveries(history: History) -> Iterator[Assumption]:
             )
 
 
-def _is_uninterrupted(history: History, pair: Pair) -> bool:
-    """Return whether a receiver was a member from the start, and lost nothing."""
+def _is_uninterrupted(history: History, pair: Pair, joined_by_s: float) -> bool:
+    """Return whether a receiver has been a member since before a recovery, and has lost nothing."""
     memberships = history.members.spans(pair.stream.number, pair.receiver)
-    return not pair.missing() and pair.receiver in pair.stream.receivers and len(memberships) <= 1
+    joined_s = pair.stream.sent_at(memberships[0][0]) if memberships else math.inf
+    is_member = pair.receiver in pair.stream.receivers or joined_s <= joined_by_s
+    return not pair.missing() and is_member and len(memberships) <= 1

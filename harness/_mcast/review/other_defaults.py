@@ -104,7 +104,8 @@ def find_failing_defaults(outcome: Outcome, history: History, variations: Variat
                 if line and _keeps_symptom(variant, outcome.review.fault, changed):
                     command = _command(other, variations)
                     remedy = "set the value" if command else "state it in a custom profile"
-                    effect = f"line {line} fails; measure the default with mcast calibrate, or {remedy}"
+                    failed = f"line {line}" if variations.planner is None else "the expectation"
+                    effect = f"{failed} fails; measure the default with mcast calibrate, or {remedy}"
                     yield other.counterexample(effect, reproduce=command)
                     break
 

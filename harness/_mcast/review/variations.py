@@ -48,8 +48,9 @@ class Variations:
             assert isinstance(changed, source.Mapping)
             return changed
 
+        early = (lambda tree: tree) if self.planner is None else change  # a test plans from the written tree
         try:
-            plan = self.plan_like(revise_variant(self.variant, early=lambda tree: tree, late=change))
+            plan = self.plan_like(revise_variant(self.variant, early=early, late=change))
         except HarnessError:
             return None
         failed = failed_expectations(predict_or_interrupt(plan).outcome)

@@ -165,3 +165,22 @@ def test_assumptions_of_a_verdict_become_those_of_the_lab(opened):
         assert not lab.assumptions
         lab.expect(deliver="video", to="n3", result="none")
         assert AssumptionCode.PROFILE_VALUE in {item.code for item in lab.assumptions}
+
+
+def test_recovery_of_a_stream_that_was_never_interrupted_is_unverified(lab):
+    lab.do(link_down="n3")
+    lab.sleep(5)
+    lab.do(link_up="n3")
+    with pytest.raises(LabFailure, match="untested-recovery"):
+        lab.expect(heals="video", within="3s")
+
+
+def test_expectation_that_the_model_fails_with_another_default_is_unverified(opened):
+    network = {"switches": {"sw1": {"profile": "cisco-catalyst"}}, "nodes": DATA["network"]["nodes"]}
+    traffic = {"video": {**DATA["traffic"]["video"], "rate": "1/s"}}
+    with opened("virtual", {"network": network, "traffic": traffic}) as lab:
+        lab.do(join={"node": "n2", "stream": "video"})
+        lab.start_traffic("video")
+        lab.sleep(1)
+        with pytest.raises(LabFailure, match="cisco-catalyst/flood_until"):
+            lab.expect(deliver="video", result="all", until="300s")
