@@ -48,7 +48,7 @@ CASES = {
     "pytest-strict": [f"pytest -q mine.scenario.yaml {MODEL} --harness-strict"],
     "pytest-failure": [
         "sed 's/{stops.*}/{deliver: totem, result: all}/' mine.scenario.yaml > failing.scenario.yaml",
-        f"pytest -q failing.scenario.yaml::as-shipped {MODEL} --harness-html report.html",
+        f"pytest -q failing.scenario.yaml::as-shipped {MODEL} --harness-html=report.html",
     ],
     "diagnose-and-rehearse": [
         QUERIER,

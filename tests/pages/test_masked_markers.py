@@ -96,6 +96,7 @@ traffic:
 timeline:
   - {at: 5s, name: <step>, restart_node: <bonded>}
   - {at: 6s, install: {node: <bonded>, image: <built>}}
+accept: [{code: subnet, subject: <listener>, why: <<why>>}]
 variants:
   <fault>:
     about: <<purpose>>

@@ -43,7 +43,7 @@ def test_named_fault_is_the_only_control(tmp_path):
 
 @pytest.mark.parametrize("link", [{"role": "fix"}, {"fixes": "pulled", "timeline": None}])
 def test_useless_change_that_omits_the_step_of_the_fault_fails(tmp_path, link):
-    fixed = {**link, "network": {"switches": {"sw1": {"querier": True}}}, "expect": [LATER]}
+    fixed = {**link, "network": {"mtu": 9000}, "expect": [LATER]}
     assert review(tmp_path, fixed, {"pulled": PULLED}, **HEALTHY) == REFUTED
 
 

@@ -9,8 +9,9 @@ import pytest
 
 from _mcast.engine.control import client, local_exec
 from _mcast.errors import ExitCode
+from _mcast.net.wire.pcap import SIGNATURE
 
-HEADER = bytes.fromhex("d4c3b2a1") + bytes(20)
+HEADER = SIGNATURE + bytes(8)
 OLD = HEADER + b"old frame"
 
 
