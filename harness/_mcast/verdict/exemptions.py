@@ -65,6 +65,14 @@ def _only_states_completeness(assumption: Assumption, _context: Context) -> bool
     return assumption.parameter("subject") in {"stock-include", "firewalld", "folder-name"}
 
 
+def _is_stable_or_fault(assumption: Assumption, context: Context) -> bool:
+    # The installed corosync can behave differently in an unstable ring, unless that is the reproduced fault.
+    return assumption.parameter("subject") != "unstable-ring" or context.claim in {
+        Claim.DIAGNOSIS,
+        Claim.REPLAY,
+    }
+
+
 def _is_upper_bound(assumption: Assumption, _context: Context) -> bool:
     return assumption.parameter("bound") == "upper"
 
@@ -121,6 +129,7 @@ EXEMPTIONS = (
             Code.BUILT_IN_PROGRAM,
             Code.FENCING_TIMERS,
         ),
+        condition=_is_stable_or_fault,
     ),
     Exemption(
         name="initial state", claims=_FAILURE_TRIALS, codes=(Code.TIMELINE_IGNORED, Code.TRAFFIC_IGNORED)

@@ -330,6 +330,14 @@ def test_finding_is_a_counterexample_by_its_code_and_parameters(code, parameters
     assert is_counterexample(code.assumption(file="a", reason="b", **parameters)) is expected
 
 
+@pytest.mark.parametrize(
+    ("claim", "expected"), [(Claim.AUDIT, True), (Claim.CHANGE, True), (Claim.DIAGNOSIS, False)]
+)
+def test_site_tools_exempt_an_unstable_ring_only_as_a_reproduced_fault(claim, expected):
+    finding = Code.BUILT_IN_PROGRAM.assumption(file="a", reason="b", subject="unstable-ring")
+    assert can_hide_failure(finding, Context(claim)) is expected
+
+
 @pytest.mark.parametrize("claim", list(Claim))
 def test_site_tools_exempt_no_counterexample(claim):
     findings = [as_counterexample(code.assumption(file="a", reason="b")) for code in Code]

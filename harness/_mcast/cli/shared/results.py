@@ -67,7 +67,8 @@ class Results:
         self.quiet = quiet
         self._colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
         self._outcomes: list[Outcome] = []
-        self._held: set[str] = set()
+        self._held: dict[str, ExitCode] = {}
+        """The results that were printed for held labs, before their review."""
         self._began_s = time.monotonic()
 
     @property
@@ -84,7 +85,7 @@ class Results:
         """Record the outcome of a run, and print it unless the output options suppress or defer it."""
         outcome = self._with_options(outcome)
         self._outcomes.append(outcome)
-        if self._wants_json or outcome.plan.name in self._held:
+        if self._wants_json or self._held.get(outcome.plan.name) is outcome.exit_code:
             return
         if outcome.exit_code is not ExitCode.PASSED:
             click.echo(self._text(outcome))
@@ -104,8 +105,9 @@ class Results:
     def report_held(self, event: LabLeftRunning) -> None:
         """Print the verdicts of a run whose lab is left running, and instructions for accessing the lab."""
         if not self._wants_json:
-            click.echo(self._text(self._with_options(event.outcome)))
-            self._held.add(event.outcome.plan.name)
+            outcome = self._with_options(event.outcome)
+            click.echo(self._text(outcome))
+            self._held[outcome.plan.name] = outcome.exit_code
         from .lab_options import usage_hints  # noqa: PLC0415  needed only with --hold
 
         nodes = tuple(host.name for host in event.outcome.plan.nodes if not host.node)

@@ -12,6 +12,7 @@ from _mcast.plan.build import build
 from _mcast.plan.controls import plan_control
 from _mcast.plan.relevance import relevant_assumptions
 from _mcast.plan.types.model import Plan
+from _mcast.review.variations import without_command
 from _mcast.scenario.loader import load
 from _mcast.testing.scenario_check import ScenarioCheck
 from _mcast.testing.scenario_data import Section
@@ -63,7 +64,7 @@ def _conditional_assumptions(plan: Plan) -> list[Assumption]:
 
 def _key(assumption: Assumption) -> _AssumptionKey:
     """Return the fields of an assumption that do not depend on the file or on the times of a run."""
-    return assumption.code, assumption.parameters
+    return assumption.code, without_command(assumption).parameters
 
 
 def observe_behaviour(sections: Section) -> Behaviour:
