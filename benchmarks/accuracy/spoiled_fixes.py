@@ -173,7 +173,7 @@ def _evaluate(folder: Path, base: Data, variants: Data) -> tuple[str, Outcome | 
         outcome = predict(f"{file}::spoiled").outcome
     except ScenarioError:
         return "invalid", None
-    if outcome.review.refutes_fix:
+    if outcome.status is Status.FAILED and outcome.review.controls:
         return "control fails it", outcome
     if outcome.status is not Status.PASSED:
         return "fails itself", outcome

@@ -13,7 +13,6 @@ _ALWAYS = frozenset(
         Code.SPLIT_BRAIN,
         Code.UNEXPECTED_FENCING,
         Code.UNEXPECTED_STALL,
-        Code.STATIC_ROUTE,
         Code.BOOT_ERROR,
         Code.HOST_LOAD,
         Code.EXPIRY_AFTER_END,

@@ -48,7 +48,8 @@ expect:
   - {deliver: ping, from: 29s, result: all}
 variants:
   computed: {}
-  native: {network: {spanning_tree: {native: on}}}
+  native: {network: {spanning_tree: {native: on}}, accept: [{code: host-load, why: The storm delays the
+  lab.}]}
 """
 
 

@@ -160,7 +160,8 @@ def test_entries_without_evidence_are_rejected(opened):
 
 def test_assumptions_of_a_verdict_become_those_of_the_lab(opened):
     network = {"switches": {"sw1": {"profile": "juniper-ex"}}, "nodes": DATA["network"]["nodes"]}
-    with opened("virtual", {**DATA, "network": network}) as lab:
+    accept = [{"code": "profile-value", "subject": "juniper-ex", "why": "measured"}]
+    with opened("virtual", {**DATA, "network": network, "accept": accept}) as lab:
         lab.start_traffic("video")
         assert not lab.assumptions
         lab.expect(deliver="video", to="n3", result="none")

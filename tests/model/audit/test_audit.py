@@ -132,7 +132,7 @@ def test_a_redundant_site_passes_although_crashed_nodes_leave(capsys):
 
 @pytest.mark.slow
 def test_links_that_share_a_switch_are_found_and_reproduced(capsys):
-    site(REDUNDANT.replace("on: sw2", "on: sw1"), TWO_LINKS)
+    site(REDUNDANT.replace("on: sw2", "on: sw1") + ", links: [[sw1, sw2]]", TWO_LINKS)
     code, output = command(capsys, "--html", "audit.html")
     assert code is ExitCode.FAILED
     assert " 1  outage    switch sw1 loses power" in output

@@ -111,3 +111,18 @@ def test_harmful_step_names_the_deciding_value():
     assert result.exit_code is ExitCode.FAILED
     assert result.deciding_default.parameter("profile") == "juniper-ex"
     assert CLAUSE in result.verdict
+
+
+def test_removal_of_the_querier_is_unverified_if_a_plausible_default_would_lose_multicast():
+    ports = "".join(
+        f"interface GigabitEthernet1/0/{number}\n switchport access vlan 20\n switchport mode access\n"
+        for number in (1, 2)
+    )
+    config = (
+        f"version 15.2\nhostname sw1\nvlan 20\n{ports}interface Vlan20\n ip address 10.0.20.1 255.255.255.0\n"
+    )
+    Path("queries.cfg").write_text(f"{config}ip igmp snooping querier\nend\n")
+    Path("silent.cfg").write_text(f"{config}end\n")
+
+    assert check_change("queries.cfg", "silent.cfg").exit_code is ExitCode.UNVERIFIED
+    assert check_change("silent.cfg", "queries.cfg").exit_code is ExitCode.PASSED

@@ -288,7 +288,7 @@ def test_strict_api_withholds_a_pass_for_any_open_assumption(tmp_path):
     ("status", "code", "is_pass"),
     [
         (Status.PASSED, Code.RAPID_CONVERGENCE, True),
-        (Status.PASSED, Code.STATIC_ROUTE, False),
+        (Status.PASSED, Code.BOOT_ERROR, False),
         (Status.INCONCLUSIVE, Code.RAPID_CONVERGENCE, False),
         (Status.FAILED, Code.RAPID_CONVERGENCE, False),
     ],

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from ipaddress import ip_address
-from itertools import permutations, product
+from itertools import chain, permutations, product
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.causes import CauseKind
@@ -13,6 +13,7 @@ from _mcast.plan.types.model import Cast, Expectation, ExpectReport, Plan, PlanS
 from _mcast.plan.types.multicast_paths import find_domains, routed_streams
 from _mcast.plan.types.routing import Forwarding, PlanRoute
 from _mcast.plan.types.tools import PlanTool
+from _mcast.verdict.counterexamples import as_counterexample
 from ..observations.history import History
 from ..observations.model import TableUpdate
 from ..observations.schedule import due
@@ -53,13 +54,16 @@ def static_route_assumptions(
             f"{egress.owner} forwards {traffic} to {egress.interface} without a usable join for "
             f'{stream.group}, which a PIM router may not; set "forwarding" to "members" or "static"'
         )
-        yield AssumptionCode.STATIC_ROUTE.assumption(file=str(plan.file), reason=reason, router=egress.owner)
+        found = AssumptionCode.STATIC_ROUTE.assumption(
+            file=str(plan.file), reason=reason, router=egress.owner
+        )
+        yield as_counterexample(found)
 
 
 def program_route_assumptions(history: History, until_s: float) -> Iterator[Assumption]:
     """Yield an assumption for each router between programs whose joins are missing or did not last.
 
-    A run does not record the datagrams of programs, so the router's membership tables are the only evidence.
+    The assumption is a counterexample if a program's datagrams have arrived in another network.
     """
     plan = history.plan
     routes = [route for route in plan.routes if route.forwarding is Forwarding.ASSUMED_STATIC]
@@ -80,7 +84,24 @@ def program_route_assumptions(history: History, until_s: float) -> Iterator[Assu
                 f"{router} forwards any multicast of the programs without a usable join, which a PIM router "
                 'does not; set "forwarding" to "members" or "static"'
             )
-            yield AssumptionCode.STATIC_ROUTE.assumption(file=str(plan.file), reason=reason, router=router)
+            assumption = AssumptionCode.STATIC_ROUTE.assumption(
+                file=str(plan.file), reason=reason, router=router
+            )
+            yield as_counterexample(assumption) if _has_routed_flow(history, domains) else assumption
+
+
+def _has_routed_flow(history: History, domains: Mapping[str, object]) -> bool:
+    """Return whether a host with programs has received multicast from a host in another network."""
+    plan = history.plan
+    networks = {
+        str(address): domains[host.switch] for host in plan.nodes for address in (host.address, host.address6)
+    }
+    for name, log in history.multicast.items():
+        own = {domains[interface.switch] for interface in plan.interfaces_of(name)}
+        for seen in chain.from_iterable(log.arrived.values()):
+            if seen.source in networks and networks[seen.source] not in own:
+                return True
+    return False
 
 
 def _is_unusable(update: TableUpdate) -> bool:

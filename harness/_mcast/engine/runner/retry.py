@@ -121,7 +121,8 @@ def with_stall_assumption(outcome: Outcome) -> Outcome:
     if not _is_unconfirmed_pass(outcome):
         return outcome
     reason = f"{outcome.impairments}, which may have caused an expected symptom or shortened a fault"
-    reason += "; use the virtual backend, which host load cannot disturb"
+    if not outcome.backend.startswith(VIRTUAL):
+        reason += "; use the virtual backend, which host load cannot disturb"
     assumption = AssumptionCode.HOST_LOAD.assumption(file=str(outcome.plan.file), reason=reason)
     verdicts = (replace(item, assumptions=(*item.assumptions, assumption)) for item in outcome.verdicts)
     return replace(outcome, verdicts=tuple(verdicts))

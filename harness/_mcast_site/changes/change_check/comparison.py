@@ -168,7 +168,7 @@ class NetworkComparison:
 
     def _find_counterexamples(self, campaign: Batch) -> Iterator[Assumption]:
         """Yield each plausible vendor default with which a harmless change would cause a regression."""
-        if self.worse:
+        if self.worse or self.differences[0].today.losses:
             return
         network = self.network
         custom = one_hour_scenario(network.planned.draft).profiles
@@ -186,11 +186,13 @@ class NetworkComparison:
         (planned,) = _simulate([_Run(replace(network.planned, profiles=profiles), restarted)], campaign)
         if not planned.losses:
             return False
-        is_existing = any(switch.name == restarted for switch in network.today.draft.switches)
-        old = _Run(replace(network.today, profiles=profiles), restarted if is_existing else "")
-        (today,) = _simulate([old], campaign)
-        # A value with which the running site would lose multicast is not the real one.
-        return (bool(restarted) or not today.losses) and bool(_regressions(network, today, planned))
+        old = replace(network.today, profiles=profiles)
+        (today,) = _simulate([_Run(old)], campaign)
+        if today.losses:  # The value counts only if the running site works with it.
+            return False
+        if any(switch.name == restarted for switch in old.draft.switches):
+            (today,) = _simulate([_Run(old, restarted)], campaign)
+        return bool(_regressions(network, today, planned))
 
     def deciding_default(self, campaign: Batch) -> Assumption | None:
         """Return an unverified vendor default whose alternative avoids the regression, or None."""
