@@ -32,16 +32,15 @@ def _scenarios(pytester):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-n", "2")], ids=["alone", "xdist"])
-def test_assumptions_appear_in_summary_junit_and_html(pytester, options):
+def test_assumptions_of_a_pass_appear_only_as_junit_properties(pytester, options):
     result = pytester.runpytest_subprocess(
         *MODEL, "--junitxml=report.xml", "--harness-html=report.html", *options
     )
     result.assert_outcomes(passed=6)
-    result.stdout.fnmatch_lines(["3 of 6 passes *"])
     assert LINE not in result.stdout.str()
     properties = ET.parse(pytester.path / "report.xml").iter("property")
     assert [item.get("value") for item in properties if item.get("name") == "assumption"] == [LINE] * 3
-    assert "access lists are not modelled" in (pytester.path / "report.html").read_text(encoding="utf-8")
+    assert "access lists are not modelled" not in (pytester.path / "report.html").read_text(encoding="utf-8")
 
 
 @pytest.mark.slow

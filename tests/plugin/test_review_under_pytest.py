@@ -17,27 +17,28 @@ MODEL = ("--harness-backend", "model", "-W", "error")
 )
 def test_summary_lists_warnings_and_a_selected_fix_gets_its_control(pytester, options):
     write_scenario(pytester.path, variants={"broken": FAULT, "fixed": fix(duration="20s")})
-    write_scenario(pytester.path, "short.scenario.yaml", expect=[DELIVERS])
+    late_repair = [{"at": "9s", "start_querier": "sw1"}]
+    write_scenario(
+        pytester.path, "short.scenario.yaml", timeline=late_repair, expect=[{**DELIVERS, "until": "5s"}]
+    )
     write_scenario(pytester.path, "for-a-fixture.yaml")
     pytester.makefile(".yaml", unrelated="network: {}\nexpect: []")
     result = pytester.runpytest(*MODEL, "-m", "not fault", "-v", *options)
     result.assert_outcomes(passed=1, failed=1, warnings=0)
     result.stdout.fnmatch_lines(
-        ["*PASSED (11 s simulated)*", "*= scenario warnings =*", "short.scenario.yaml:*"]
+        ["*PASSED (* s simulated)*", "*= scenario warnings =*", "short.scenario.yaml:*"]
     )
     result.stdout.no_re_match_line(".*(for-a-fixture|unrelated)")
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
-def test_stalled_ring_has_a_note_and_fails_in_strict_mode(pytester):
+def test_stalled_ring_has_a_note_and_fails(pytester):
     ring = {"corosync": "all", "transport": "udp", "messages": "6/m"}
     whole = {"cluster": "ring", "at": "300s", "ring": "whole"}
     write_scenario(pytester.path, speed=20, duration="300s", traffic={"ring": ring}, expect=[whole])
     result = pytester.runpytest_subprocess(*MODEL, "--harness-notes")
-    result.assert_outcomes(passed=1)
     result.stdout.fnmatch_lines(["*= scenarios =*", "site.scenario.yaml::base*: ring at 300.0 s: *"])
-    result = pytester.runpytest_subprocess(*MODEL, "--harness-strict", "--harness-alternatives", "0")
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["*code: unexpected-stall*"])
 
@@ -77,9 +78,9 @@ def test_copy_in_a_run_folder_is_not_reported(pytester):
 
 
 @pytest.mark.slow
-def test_strict_mode_fails_a_warning_until_it_is_accepted(pytester):
-    accepted = {"accept": [{"code": "expiry-after-end", "why": "a smoke test"}]}
+def test_counterexample_fails_a_test_until_it_is_accepted(pytester):
+    accepted = {"accept": [{"code": "expiry-after-end", "subject": "sw1", "why": "a smoke test"}]}
     write_scenario(pytester.path, expect=[DELIVERS], variants={"plain": {}, "reviewed": accepted})
-    result = pytester.runpytest(*MODEL, "--harness-strict", "--junitxml=report.xml")
+    result = pytester.runpytest(*MODEL, "--junitxml=report.xml")
     result.assert_outcomes(passed=1, failed=1)
     assert "a smoke test" in (pytester.path / "report.xml").read_text()

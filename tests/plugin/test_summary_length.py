@@ -45,8 +45,7 @@ def test_passing_session_prints_only_counts(summary, options):
     assert len(lines) <= 5
     assert f"{FILES} retries in total" in lines
     assert count(RETRY_NOTE, lines) == 0
-    assert count(f"{FILES} of {FILES} passes", lines) == count("assumption", lines) == 1
-    assert count("--harness-assumptions", lines) == 1
+    assert count("assumption", lines) == 0
 
 
 @pytest.mark.slow

@@ -14,7 +14,7 @@ from _mcast.scenario.loader import LoadedVariant
 from .checks import with_review
 from .conclusion import conclude
 from .coverage import find_untested_recoveries
-from .other_runs import with_failing_run
+from .other_runs import reproduce, with_failing_run
 from .variations import Variations
 
 
@@ -60,13 +60,18 @@ def assess(
 
 
 def assess_so_far(
-    outcome: Outcome, history: History, variations: Variations | None, sent_from_s: float
+    outcome: Outcome, records: Sequence[Record], variations: Variations | None, sent_from_s: float
 ) -> Outcome:
     """Like ``assess``, but for one met expectation of a test that continues. Raises KeyboardInterrupt.
 
     The test can still check the later steps and harms. ``variations`` is None if the model cannot replay it.
     ``sent_from_s`` is the time at which the test has started the stream.
     """
-    doubts = (*outcome.plan.doubtful_warnings, *find_untested_recoveries(history, sent_from_s))
+    doubts = (
+        *outcome.plan.doubtful_warnings,
+        *find_untested_recoveries(History(records, outcome.plan), sent_from_s),
+    )
     outcome = replace(outcome, review=Review(doubts=doubts))
-    return outcome if variations is None else with_failing_run(outcome, history, variations)
+    return (
+        outcome if variations is None else with_failing_run(outcome, reproduce(outcome, records), variations)
+    )

@@ -26,7 +26,7 @@ from .controls import find_missing_fault, predict_controls, with_lab_controls
 from .expiry import find_late_expiry, may_expire_later
 from .guessed_failures import find_guessed_failure
 from .lasting_harm import find_lasting_harms
-from .other_runs import with_failing_run
+from .other_runs import reproduce, with_failing_run
 from .outages import describe_outages
 from .symptoms import find_remaining_symptoms
 from .variations import Variations
@@ -48,7 +48,8 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
         if outcome.status is Status.FAILED:
             return replace(outcome, review=Review(doubts=find_guessed_failure(outcome)))
         history = History(records, outcome.plan)
-        continuation = Continuation(variant, outcome.plan)
+        prediction = reproduce(outcome, records)
+        continuation = Continuation(variant, outcome.plan, is_reproduced=prediction is not None)
         review = _review_run(variant, history, continuation)
         review = replace(review, controls=tuple(predict_controls(variant, outcome)))
         review = _compared_with_fault(review, variant, history)
@@ -56,7 +57,9 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
         review = replace(review, doubts=(*review.doubts, *_built_in_differences(variant, outcome, history)))
         if variant.role is VariantRole.FIX:
             review = replace(review, outages=describe_outages(history))
-        return with_failing_run(replace(outcome, review=review), history, Variations(variant, outcome.plan))
+        return with_failing_run(
+            replace(outcome, review=review), prediction, Variations(variant, outcome.plan)
+        )
     except KeyboardInterrupt:
         return outcome.as_interrupted()
 
@@ -91,13 +94,15 @@ def with_completed_review(outcome: Outcome, fix: LoadedVariant, run: Callable[[P
     if not completed.review.proves_fix:
         return completed
     try:
-        history = History(tuple(read(outcome.folder)), outcome.plan)
+        records = tuple(read(outcome.folder))
     except HarnessError as error:
         return replace(outcome, status=None, error=error)
+    history = History(records, outcome.plan)
     review = _compared_with_fault(completed.review, fix, history)
     if any(doubt.code is AssumptionCode.LASTING_HARM for doubt in review.doubts):
         # The comparison with the fault may have added a warning about the same harm.
-        review = _with_lasting_harms(review, fix, history, Continuation(fix, outcome.plan))
+        continuation = Continuation(fix, outcome.plan, is_reproduced=reproduce(outcome, records) is not None)
+        review = _with_lasting_harms(review, fix, history, continuation)
     return replace(completed, review=review)
 
 
@@ -143,7 +148,7 @@ def _review_run(variant: LoadedVariant, history: History, continuation: Continua
     if _claims_working_cluster(variant, history.plan):
         from . import clusters  # noqa: PLC0415  most plans have no cluster
 
-        doubts += clusters.find_early_checks(history, continuation)
+        doubts += clusters.find_early_checks(history, lambda: continuation.history)
         doubts += clusters.find_unchecked_states(variant, history)
     return Review(doubts=tuple(doubts), warnings=warnings)
 

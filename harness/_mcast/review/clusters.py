@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 
 from _mcast.analysis.observations.history import History
@@ -28,7 +28,6 @@ from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
 from _mcast.scenario.sections.expectations import ClusterState
 from _mcast.verdict.counterexamples import as_counterexample
-from .continuation import Continuation
 from .coverage import format_step_time, horizon_s, last_fault
 
 _MISSED_HEARTBEATS = 2
@@ -49,10 +48,10 @@ def reaction_s(plan: Plan) -> float:
     return longest_s
 
 
-def find_early_checks(history: History, continuation: Continuation) -> Iterator[Assumption]:
+def find_early_checks(history: History, continued: Callable[[], History | None]) -> Iterator[Assumption]:
     """Yield an assumption for each cluster whose checks end before it could react to the last fault.
 
-    The assumption is a counterexample if the last check fails once the timers have elapsed.
+    The assumption is a counterexample if the last check fails at the end of the ``continued`` run.
     """
     for cluster, fault, until_s in _last_faults(history.plan):
         needed_s, timer = max(_running_timers(history, cluster, fault.at_s, until_s), default=(0.0, ""))
@@ -70,10 +69,11 @@ def find_early_checks(history: History, continuation: Continuation) -> Iterator[
                 at=format_step_time(fault.at_s),
             )
             last = max(cluster_checks(history.plan, cluster), key=lambda check: check.at_s)
-            longer, later = continuation.history, last.state_at(continuation.until_s)
-            if longer is not None and evaluate_expectation(longer, later).status is Status.FAILED:
-                reason += f"; the last check fails at {format_time(later.at_s)}"
-                finding = as_counterexample(replace(finding, reason=reason))
+            if (longer := continued()) is not None:
+                later = last.state_at(longer.plan.duration_s)
+                if evaluate_expectation(longer, later).status is Status.FAILED:
+                    reason += f"; the last check fails at {format_time(later.at_s)}"
+                    finding = as_counterexample(replace(finding, reason=reason))
             yield finding
 
 

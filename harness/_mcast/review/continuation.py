@@ -26,9 +26,13 @@ MIN_PERIOD_S = 1.0
 
 
 class Continuation:
-    """The longer run of a variant whose own run has the plan ``plan``. It is simulated on first use."""
+    """The longer run of a variant whose own run has the plan ``plan``. It is simulated on first use.
 
-    def __init__(self, variant: LoadedVariant, plan: Plan) -> None:
+    Unless that run ``is_reproduced`` by the model, the longer run has no records.
+    """
+
+    def __init__(self, variant: LoadedVariant, plan: Plan, *, is_reproduced: bool = True) -> None:
+        self._is_reproduced = is_reproduced
         self._variant = variant
         self._own_plan = plan
 
@@ -60,7 +64,7 @@ class Continuation:
     @cached_property
     def records(self) -> tuple[Record, ...]:
         """The records of the longer run. They are empty if the model cannot evaluate the network."""
-        if self.plan is None:
+        if self.plan is None or not self._is_reproduced:
             return ()
         prediction = predict_or_interrupt(replace(self.plan, expectations=()))
         return prediction.records if prediction.outcome.error is None else ()

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
 from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.model import Record
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.backends import MODEL
 from _mcast.engine.runner.outcome import Outcome
-from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
 from _mcast.engine.runner.sensitivity import is_predictable
 from _mcast.verdict.acceptance import subjects_of, unaccepted
 from _mcast.verdict.counterexamples import as_counterexample
@@ -20,19 +21,30 @@ from .other_seeds import find_failing_seeds
 from .variations import Variations, without_command
 
 
-def with_failing_run(outcome: Outcome, history: History, variations: Variations) -> Outcome:
+def reproduce(outcome: Outcome, records: Sequence[Record]) -> Prediction | None:
+    """Return the model's run of a passing outcome. Raises KeyboardInterrupt.
+
+    Return None if the model does not pass. The lab is then the better evidence, and the model adds nothing.
+    """
+    if outcome.backend == MODEL and outcome.other is None:
+        return Prediction(outcome=outcome, records=tuple(records))
+    prediction = predict_or_interrupt(outcome.plan)
+    return prediction if prediction.outcome.status is Status.PASSED else None
+
+
+def with_failing_run(outcome: Outcome, prediction: Prediction | None, variations: Variations) -> Outcome:
     """Add the first counterexample that another default or seed provides. Raises KeyboardInterrupt.
 
-    Nothing is tried if the pass is already withheld, or if the model cannot reproduce it.
+    Nothing is tried if the pass is already withheld, or without the ``prediction`` that reproduces it.
     """
-    if outcome.counterexamples or outcome.review.refutes_fix or not is_predictable(outcome):
+    if (
+        prediction is None
+        or outcome.counterexamples
+        or outcome.review.refutes_fix
+        or not is_predictable(outcome)
+    ):
         return outcome
-    predicted = outcome
-    if outcome.backend != MODEL or outcome.other is not None:
-        prediction = predict_or_interrupt(outcome.plan)
-        if prediction.outcome.status is not Status.PASSED:
-            return outcome  # the lab is the better evidence
-        predicted, history = prediction.outcome, History(prediction.records, outcome.plan)
+    predicted, history = prediction.outcome, History(prediction.records, outcome.plan)
     findings = chain(
         find_failing_defaults(outcome, history, variations),
         _find_failing_ports(outcome, variations),

@@ -11,7 +11,7 @@ from collections.abc import Callable, Generator, Iterable, Sequence
 from pathlib import Path
 
 from ..engine.batch.coordinator import Batch, PlanFactory
-from ..engine.batch.questions import Extractor, Wanted
+from ..engine.batch.questions import Extractor, Task, Wanted
 from ..engine.runner.predict import Prediction, predict
 from ..errors import HarnessError
 from ..plan.types.fencing import FencingKind, FencingPolicy
@@ -67,7 +67,8 @@ class TimedBatch(Batch):
         """Yield the result or the error for each plan. Raises TimeLimitError."""
         for number in range(size):
             try:
-                yield ask(self.predict(plan_of(number)))
+                task = Task.of(plan_of(number))
+                yield ask(self.predict(task.plan), *task.arguments)
             except HarnessError as error:
                 yield error
 

@@ -108,17 +108,17 @@ def test_partial_repair_is_doubted_after_a_control_in_a_lab(tmp_path):
         variants={"broken": fault, "fixed": fix({**DELIVERS, "to": "n2"}, network=repaired)},
     )
     outcome = run_scenario(f"{path}::fixed", backend="netns", folder=tmp_path / "runs")
-    assert (outcome.exit_code, [doubt.code for doubt in outcome.review.doubts]) == (0, ["remaining-symptom"])
+    assert (outcome.exit_code, [doubt.code for doubt in outcome.review.doubts]) == (7, ["remaining-symptom"])
 
 
 @pytest.mark.parametrize(
     ("settings", "codes"),
     [({}, ["expiry-after-end"]), ({"querier": True}, []), ({"profile": "linux-bridge"}, [])],
 )
-def test_short_run_that_only_a_lab_can_evaluate_warns_without_a_querier(tmp_path, settings, codes):
+def test_short_run_that_only_a_lab_can_evaluate_is_unverified_without_a_querier(tmp_path, settings, codes):
     variants = {"base": {"network": with_command("ip link set lo up")}}
     path = write_scenario(
         tmp_path, speed=10, network=network(**settings), expect=[DELIVERS], variants=variants
     )
     outcome = run_scenario(path, backend="netns", folder=tmp_path / "runs")
-    assert (outcome.exit_code, [doubt.code for doubt in outcome.review.doubts]) == (0, codes)
+    assert (outcome.exit_code, [doubt.code for doubt in outcome.review.doubts]) == (7 if codes else 0, codes)

@@ -89,7 +89,7 @@ def test_strict_command_passes_only_if_all_repetitions_pass(tmp_path, monkeypatc
 
 
 def test_strict_evaluation_repeats_a_stored_prediction(tmp_path):
-    path = write(tmp_path, DELAYED_REPORT)
+    path = write(tmp_path, SIMULTANEOUS_QUERY)
     assert execute(["predict", "--folder", str(tmp_path / "runs"), str(path)]) == ExitCode.PASSED
     records = next(tmp_path.rglob("run.jsonl"))
     assert execute(["judge", "--strict", str(records.parent)]) == ExitCode.UNVERIFIED
@@ -107,5 +107,6 @@ def test_fix_keeps_assumptions_that_arise_during_the_evaluation(tmp_path):
     path = write(
         tmp_path, DELAYED_REPORT.replace("silence: s, at_most: 11s", "deliver: s, from: 29s, result: all")
     )
-    (assumption,) = find_fix(path).assumptions
-    assert (assumption.code, assumption.file) == (AssumptionCode.RANDOM_OUTCOME, str(path))
+    assert {(item.code, item.file) for item in find_fix(path).assumptions} == {
+        (AssumptionCode.RANDOM_OUTCOME, str(path))
+    }

@@ -5,7 +5,6 @@ import re
 import pytest
 
 from _mcast.review import clusters, coverage
-from _mcast.review.continuation import Continuation
 from tests.unit.review.small_runs import network, planned, predicted
 
 DEVICE = {"corosync": ["n1", "n2"], "quorum_device": "n3"}
@@ -61,8 +60,8 @@ def scenario(steps, *checks, **cluster):
     ],
 )
 def test_check_is_early_while_a_timer_runs(steps, check, cluster, timer):
-    variant, history = predicted(**scenario(steps, {"at": "7s", "ring": "whole"}, check, **cluster))
-    doubts = clusters.find_early_checks(history, Continuation(variant, history.plan))
+    _, history = predicted(**scenario(steps, {"at": "7s", "ring": "whole"}, check, **cluster))
+    doubts = clusters.find_early_checks(history, lambda: None)
     timers = [re.search("because (.*) has not", doubt.reason)[1] for doubt in doubts]
     assert timers == ([timer] if timer else [])
 

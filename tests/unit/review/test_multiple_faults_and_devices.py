@@ -148,11 +148,11 @@ def test_only_the_most_serious_harm_of_a_node_is_reported(stated, kinds):
 @pytest.mark.parametrize("node", ["n1", "n2", "n3"])
 def test_check_is_early_while_any_node_has_lost_the_token_without_a_new_ring(node):
     check = {"cluster": "ha", "at": "17s", "ring": "split"}
-    variant, plan = planned(duration="17s", traffic={"ha": KNET}, timeline=[PULL], expect=[check])
+    _, plan = planned(duration="17s", traffic={"ha": KNET}, timeline=[PULL], expect=[check])
     records = predict(plan).records
     rings = [record for record in records if isinstance(record, ClusterFormed) and record.at_s > 8]
     history = History([record for record in records if record not in rings or record.host != node], plan)
-    (doubt,) = find_early_checks(history, Continuation(variant, plan))
+    (doubt,) = find_early_checks(history, lambda: None)
     assert "the consensus timeout" in doubt.reason
 
 

@@ -54,10 +54,10 @@ def static_route_assumptions(
             f"{egress.owner} forwards {traffic} to {egress.interface} without a usable join for "
             f'{stream.group}, which a PIM router may not; set "forwarding" to "members" or "static"'
         )
-        found = AssumptionCode.STATIC_ROUTE.assumption(
+        finding = AssumptionCode.STATIC_ROUTE.assumption(
             file=str(plan.file), reason=reason, router=egress.owner
         )
-        yield as_counterexample(found)
+        yield as_counterexample(finding)
 
 
 def program_route_assumptions(history: History, until_s: float) -> Iterator[Assumption]:

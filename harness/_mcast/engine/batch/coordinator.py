@@ -14,12 +14,12 @@ from ..runner.backends import MODEL, create
 from ..runner.limit_locations import check_supported
 from . import processes
 from .cache import Cache
-from .questions import BatchResult, Extractor, Wanted, answer, plan_key, request_digest
+from .questions import BatchResult, Extractor, Task, Wanted, answer, request_digest, task_key
 
 if TYPE_CHECKING:
     from .dask_cluster import Cluster
 
-PlanFactory = Callable[[int], Plan]
+PlanFactory = Callable[[int], Plan | Task]
 """A function that builds the plan for a given index in a batch.
 
 If the function raises a ``HarnessError``, that error becomes the result for the index.
@@ -82,22 +82,22 @@ class Batch:
 
         def here(number: int) -> BatchResult[Any] | HarnessError:
             known = self._known(ask, plan_of, number)
-            return answer(known, ask) if isinstance(known, Plan) else known
+            return answer(known, ask) if isinstance(known, Task) else known
 
         return processes.answers(here, size, jobs=self.jobs)
 
     def _known(
         self, ask: Extractor[Any], plan_of: PlanFactory, number: int
-    ) -> Plan | BatchResult[Any] | HarnessError:
-        """Return the plan at the given index in the batch, unless the plan's result is already known.
+    ) -> Task | BatchResult[Any] | HarnessError:
+        """Return the task at the given index in the batch, unless its result is already known.
 
         If no prediction is needed, return the cached result or the error that prevents the prediction.
         """
         try:
-            plan = plan_of(number)
-            check_supported(plan, create(MODEL))  # a worker lacks the file needed to locate the error
+            task = Task.of(plan_of(number))
+            check_supported(task.plan, create(MODEL))  # a worker lacks the file needed to locate the error
         except HarnessError as error:
             return error
         if self.cache is None or self.cache.is_empty:
-            return plan
-        return self.cache.find(request_digest(plan_key(plan, digest(plan)), ask)) or plan
+            return task
+        return self.cache.find(request_digest(task_key(task, digest(task.plan)), ask)) or task

@@ -23,9 +23,8 @@ from queue import Empty, SimpleQueue
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from _mcast.errors import HarnessError, HostError
-from _mcast.plan.types.model import Plan
 from .identity import identity
-from .questions import BatchResult, Extractor, answer
+from .questions import BatchResult, Extractor, Task, answer
 
 if TYPE_CHECKING:
     from distributed import Client, Future
@@ -46,7 +45,7 @@ _VERSION_HINT = (
     "install the same build of multicast-harness on the workers as on this host, then restart the workers"
 )
 
-Known = Plan | BatchResult[Any] | HarnessError
+Known = Task | BatchResult[Any] | HarnessError
 Result = TypeVar("Result")
 
 
@@ -83,7 +82,7 @@ class Cluster:
 
         try:
             for number, item in known:
-                if isinstance(item, Plan):
+                if isinstance(item, Task):
                     future = self._ask(item, ask)
                     pending[future] = number
                     future.add_done_callback(done.put)
@@ -96,8 +95,8 @@ class Cluster:
         finally:
             self._client.cancel(list(pending))
 
-    def _ask(self, plan: Plan, ask: Extractor[Any]) -> Future[Any]:
-        call = pickle.dumps(_Call(_answer, identity(), _portable_pickle((plan, ask))))
+    def _ask(self, task: Task, ask: Extractor[Any]) -> Future[Any]:
+        call = pickle.dumps(_Call(_answer, identity(), _portable_pickle((task, ask))))
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", UserWarning)  # Dask warns about the size of large plans
             return self._client.submit(pickle.loads, call, key=f"mcast-{uuid.uuid4()}")
@@ -188,8 +187,8 @@ def _answer(asked_by: str, request: bytes) -> BatchResult[Any] | HarnessError:
             f"but this host has {asked_by}"
         )
         raise HostError(missing, _VERSION_HINT)
-    plan, ask = pickle.loads(request)  # noqa: S301  any client can already run code on a worker
-    return answer(plan, ask)
+    task, ask = pickle.loads(request)  # noqa: S301  any client can already run code on a worker
+    return answer(task, ask)
 
 
 def _connected(address: str) -> Client:

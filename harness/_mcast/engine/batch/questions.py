@@ -10,18 +10,33 @@ from typing import Generic, TypeVar
 from _mcast.analysis.observations.model import Started
 from _mcast.errors import HarnessError
 from _mcast.plan.types.model import Plan
-from ..runner.predict import Prediction, predict_or_interrupt
+from ..runner.predict import predict_or_interrupt
 
 _EVENTS_PER_DEVICE = 15
 """The number of simulated events that take about as long as planning and evaluating one host or switch."""
 
 Wanted = TypeVar("Wanted")
-Extractor = Callable[[Prediction], Wanted]
+Extractor = Callable[..., Wanted]
 """A function that extracts a result from a prediction that produced verdicts.
 
 It must be a module-level function, so that another process can import it by name. Its result must depend only
-on the prediction and must not contain file paths, because the same scenario may be run from another location.
+on the prediction and the arguments of its task, and must not contain file paths, because the same scenario
+may be run from another location.
 """
+
+
+@dataclass(frozen=True, slots=True)
+class Task:
+    """A plan to predict, with further ``arguments`` for the extractor. ``key`` identifies them."""
+
+    plan: Plan
+    arguments: tuple[object, ...] = ()
+    key: str = ""
+
+    @classmethod
+    def of(cls, made: Plan | Task) -> Task:
+        """Return a task for the result of a plan factory."""
+        return made if isinstance(made, Task) else cls(made)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -38,21 +53,24 @@ class BatchResult(Generic[Wanted]):
     is_earlier: bool = False
 
 
-def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
+def answer(task: Task, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
     """Predict a plan and return the extracted result or the error. Raises KeyboardInterrupt."""
+    plan = task.plan
     found = predict_or_interrupt(plan)
     if found.outcome.error is not None:
         return found.outcome.error
     started = found.records[0]
     assert isinstance(started, Started)
     work = found.events + _EVENTS_PER_DEVICE * (len(plan.hosts) + len(plan.switches))
-    question = request_digest(plan_key(plan, started.plan_digest), ask)
-    return BatchResult(question=question, wanted=ask(found), work=work)
+    question = request_digest(task_key(task, started.plan_digest), ask)
+    return BatchResult(question=question, wanted=ask(found, *task.arguments), work=work)
 
 
-def plan_key(plan: Plan, plan_digest: str) -> str:
+def task_key(task: Task, plan_digest: str) -> str:
     """Extend a plan's digest with the quoted profile values, which it omits but a cached result contains."""
-    return "\n".join((plan_digest, *(item.assumption.text for item in plan.conditional_assumptions)))
+    return "\n".join(
+        (plan_digest, task.key, *(item.assumption.text for item in task.plan.conditional_assumptions))
+    )
 
 
 def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:

@@ -11,14 +11,18 @@ from itertools import islice
 from _mcast.analysis.verdicts.model import OffendingDatagram, Status, Verdict
 from _mcast.assumptions import Assumption
 from _mcast.engine.batch.coordinator import Batch
+from _mcast.engine.batch.questions import Task
 from _mcast.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
-from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
+from _mcast.engine.runner.predict import Prediction
 from _mcast.errors import HarnessError
-from _mcast.plan.build import build
+from _mcast.plan.types.conditional import without_folder
 from _mcast.plan.types.model import Origin, Plan
 from _mcast.review.assess import assess
 from _mcast.review.variations import without_command
+from _mcast.scenario.loader import LoadedVariant
+from _mcast.scenario.source import to_data
 from _mcast.scenario.source.duration import text as seconds
+from _mcast.scenario.variant_merging import without_keys
 from .question import Question, Setting, VaryError
 
 _SHARE = re.compile(r"\(([0-9.e-]+%)\)$")
@@ -87,48 +91,53 @@ def answers(question: Question, *, jobs: int | None = None, by: Batch | None = N
     ``jobs`` processes, or in one process per core if ``jobs`` is None.
     """
 
-    def plan(number: int) -> Plan:
-        return question.plan(next(islice(question.settings(), number, None)))
+    def task(number: int) -> Task:
+        setting = next(islice(question.settings(), number, None))
+        variant = question.scenario(setting)
+        # The review plans the variant again, possibly on a host that lacks the file of its topology.
+        variant, *faults = map(_with_expanded_topology, (variant, *variant.faults))
+        key = repr([(item.name, to_data(item.tree)) for item in (variant, *faults)])
+        return Task(question.plan(setting), (replace(variant, faults=tuple(faults)),), key)
 
     campaign = by or Batch(jobs=jobs)
     expectations: tuple[Origin, ...] = ()
     restored: dict[tuple[Assumption, ...], tuple[Assumption, ...]] = {(): ()}
-    with closing(campaign.answers(_cells_and_assumptions, plan, question.size)) as found:
+    with closing(campaign.answers(_reviewed_row, task, question.size)) as found:
         for setting, result in zip(question.settings(), found, strict=True):
             if isinstance(result, HarnessError):
                 yield Row(setting=setting, refusal=_refusal(result))
                 continue
             # Expectations cannot be varied, so they are the same in all plans.
             expectations = expectations or _expectations(question.plan(setting))
-            row_cells, cached = result
-            if cached not in restored:
-                restored[cached] = restore_paths(cached, question.plan(setting))
-            row = Row(
-                setting=setting, expectations=expectations, cells=row_cells, assumptions=restored[cached]
+            for cached in (result.assumptions, result.counterexamples):
+                if cached not in restored:
+                    restored[cached] = restore_paths(cached, question.plan(setting))
+            yield replace(
+                result,
+                setting=setting,
+                expectations=expectations,
+                assumptions=restored[result.assumptions],
+                counterexamples=restored[result.counterexamples],
             )
-            yield row if row.has_failure else _reviewed(row, question)
 
 
-def _reviewed(row: Row, question: Question) -> Row:
-    """Apply the review to a row that meets all expectations. Raises KeyboardInterrupt."""
-    variant = question.scenario(row.setting)
-    prediction = predict_or_interrupt(build(variant))
-    outcome = assess(prediction.outcome, prediction.records, variant)
+def _with_expanded_topology(variant: LoadedVariant) -> LoadedVariant:
+    return replace(variant, written=without_keys(variant.tree, frozenset({"topology"})))
+
+
+def _reviewed_row(found: Prediction, variant: LoadedVariant) -> Row:
+    """Return the results of a row, without its setting and without paths. Raises KeyboardInterrupt."""
+    outcome = assess(found.outcome, found.records, variant)
     if outcome.interrupted:
         raise KeyboardInterrupt
-    found = outcome.counterexamples if outcome.status is Status.PASSED else ()
-    reviewed = (replace(_cell(verdict), is_withheld=bool(found)) for verdict in outcome.verdicts)
-    # The commands of the review refer to the file, which lacks the settings of this row.
-    return replace(row, cells=tuple(reviewed), counterexamples=tuple(map(without_command, found)))
-
-
-def _cells_and_assumptions(found: Prediction) -> tuple[tuple[Cell, ...], tuple[Assumption, ...]]:
-    return cells(found), cacheable_assumptions(found)
-
-
-def cells(found: Prediction) -> tuple[Cell, ...]:
-    """Return the result of each expectation."""
-    return tuple(_cell(verdict) for verdict in found.outcome.verdicts)
+    withheld = outcome.counterexamples if outcome.status is Status.PASSED else ()
+    return Row(
+        setting=(),
+        cells=tuple(replace(_cell(verdict), is_withheld=bool(withheld)) for verdict in outcome.verdicts),
+        assumptions=cacheable_assumptions(found),
+        # The commands of the review refer to the file, which lacks the settings of this row.
+        counterexamples=tuple(without_folder(without_command(item)) for item in withheld),
+    )
 
 
 def _expectations(plan: Plan) -> tuple[Origin, ...]:

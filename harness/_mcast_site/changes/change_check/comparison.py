@@ -168,31 +168,24 @@ class NetworkComparison:
 
     def _find_counterexamples(self, campaign: Batch) -> Iterator[Assumption]:
         """Yield each plausible vendor default with which a harmless change would cause a regression."""
-        if self.worse or self.differences[0].today.losses:
+        network, without_restart = self.network, self.differences[0]
+        if self.worse or without_restart.today.losses or not without_restart.planned.defaults:
             return
-        network = self.network
-        custom = one_hour_scenario(network.planned.draft).profiles
-        for difference in self.differences:
-            restarted = difference.planned.restarted
-            plan = _plan(network.planned, restarted)
-            for assumption in vendor_defaults(difference.planned.defaults):
-                for other in plausible_defaults(assumption, custom, plan):
-                    with suppress(HarnessError):  # The configuration may contradict this value.
-                        if self._has_regression({other.key: other.profile}, restarted, campaign):
-                            yield other.counterexample("the change causes a regression")
+        custom, plan = one_hour_scenario(network.planned.draft).profiles, _plan(network.planned, "")
+        for assumption in vendor_defaults(without_restart.planned.defaults):
+            for other in plausible_defaults(assumption, custom, plan):
+                with suppress(HarnessError):  # The configuration may contradict this value.
+                    if self._has_regression({other.key: other.profile}, campaign):
+                        yield other.counterexample("the change causes a regression")
 
-    def _has_regression(self, profiles: Profiles, restarted: str, campaign: Batch) -> bool:
+    def _has_regression(self, profiles: Profiles, campaign: Batch) -> bool:
+        """Return whether the running site works with other profiles, but the changed site does not."""
         network = self.network
-        (planned,) = _simulate([_Run(replace(network.planned, profiles=profiles), restarted)], campaign)
+        (planned,) = _simulate([_Run(replace(network.planned, profiles=profiles))], campaign)
         if not planned.losses:
             return False
-        old = replace(network.today, profiles=profiles)
-        (today,) = _simulate([_Run(old)], campaign)
-        if today.losses:  # The value counts only if the running site works with it.
-            return False
-        if any(switch.name == restarted for switch in old.draft.switches):
-            (today,) = _simulate([_Run(old, restarted)], campaign)
-        return bool(_regressions(network, today, planned))
+        (today,) = _simulate([_Run(replace(network.today, profiles=profiles))], campaign)
+        return not today.losses and bool(_regressions(network, today, planned))
 
     def deciding_default(self, campaign: Batch) -> Assumption | None:
         """Return an unverified vendor default whose alternative avoids the regression, or None."""

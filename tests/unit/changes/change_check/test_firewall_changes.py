@@ -222,7 +222,7 @@ def test_index_of_an_interface_that_starts_after_nftables_is_unverified(check_ho
     ],
 )
 def test_layout_error_of_the_old_file_is_reported(check_hosts, monkeypatch, path, new_mark, status):
-    monkeypatch.setattr(load_check, "_file_findings", lambda *_: ())
+    monkeypatch.setattr(load_check, "_file_findings", lambda *_, **__: ())
     rules = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp -j ACCEPT\n%sCOMMIT\n"
 
     report = check_hosts(

@@ -35,7 +35,8 @@ def answered(ask, monkeypatch):
             "_mcast.engine.runner.predict.predict",
             lambda plan, **_: asked.append(plan) or predict(plan),
         )
-        return list(answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder)))), len(asked)
+        rows = list(answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder))))
+        return rows, sum(bool(plan.expectations) for plan in asked)  # a continued run has no expectations
 
     return run
 
