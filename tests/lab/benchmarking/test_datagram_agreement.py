@@ -15,15 +15,15 @@ def compare_seed(seed, folder):
     return compare(folder)
 
 
-@pytest.mark.parametrize("seed", [0, 22, 32, 34, 39])
+@pytest.mark.parametrize("seed", [0, 22, 32, 34, 39, 190])
 def test_model_has_no_systematic_difference(seed, tmp_path):
     """The model once differed from the kernel in each of these cases."""
     assert [str(item) for item in compare_seed(seed, tmp_path) if item.is_systematic] == []
 
 
-@pytest.mark.parametrize("seed", [88, 131, 148, 190])
+@pytest.mark.parametrize("seed", [88, 131, 148])
 def test_difference_has_an_assumption_about_its_cause(seed, tmp_path):
-    """The causes are an older report, balance-alb, two queriers and a restart with STP."""
+    """The causes are an older report, balance-alb and two queriers."""
     assert {item.result for item in compare_seed(seed, tmp_path)} == {Result.EXCUSED}
 
 

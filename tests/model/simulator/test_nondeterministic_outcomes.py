@@ -149,6 +149,15 @@ def test_cluster_race_is_an_assumption_only_where_it_decides(step, expectation, 
     assert races(verdict) == subjects
 
 
+@pytest.mark.parametrize(
+    ("since", "subjects"), [("29s", ["unstable-ring"]), ("32.5s", ["event-time"]), ("45s", [])]
+)
+def test_ring_is_unstable_only_until_it_has_recovered(since, subjects):
+    timeline = "{at: 10s, silence: {from: sw, to: n3}}, {at: 30s, restore: {from: sw, to: n3}}"
+    expectation = f"cluster: ring, at: 49s, since: {since}, new_rings: {{at_most: 9}}"
+    assert races(verdict_of(one_switch(), CLUSTER, expectation, timeline)) == subjects
+
+
 @pytest.mark.parametrize(("group", "causes"), [("'ff15::1'", ["ipv6-multicast"]), ("239.1.1.1", [])])
 def test_firewall_can_block_neighbour_discovery_of_a_multicast_cluster(group, causes):
     network = one_switch(third="firewall: {ip6tables: [-P INPUT DROP, -A INPUT -p udp -j ACCEPT]}")

@@ -100,7 +100,10 @@ class ClusterRaces:
         is_split_certain = follows_from_split and self._was_whole()
         # A stall also keeps qdevice from registering, which changes the pauses of later rings.
         depends_on_stall = _depends_on_membership(expectation) or self._cluster.quorum.device is not None
-        if clipped(self._unstable_periods(), *window) and not is_split_certain:
+        unstable = [] if is_split_certain else list(self._unstable_periods())
+        # The installed corosync can need another token timeout to settle.
+        settling = [(start_s, end_s + self._cluster.token_s) for start_s, end_s in unstable]
+        if any(start_s < until_s and from_s <= end_s for start_s, end_s in unstable):
             subject = "unstable-ring"
         elif clipped(self._stalled_periods(), *window) and depends_on_stall:
             subject = "stalled-ring"
@@ -118,7 +121,7 @@ class ClusterRaces:
             subject = "device-timeout"
         elif self._depends_on_device_heartbeat(verdict):
             subject = "device-heartbeat"
-        elif self._depends_on_event_times(verdict):
+        elif clipped(settling, *window) or self._depends_on_event_times(verdict):
             subject = "event-time"
         else:
             return
@@ -237,7 +240,7 @@ class ClusterRaces:
                 elif (
                     members == before and ended_s == formed_s and not self._follows_interface(node, formed_s)
                 ):
-                    yield split_s, until_s + self._cluster.token_s
+                    yield split_s, until_s
 
     def _follows_interface(self, node: str, formed_s: float) -> bool:
         """Return whether a node has formed a ring only because it noticed a change of its interface."""
