@@ -13,7 +13,7 @@ from ..scenario.loader import LoadedVariant
 from ..scenario.node_groups import split_changed_groups
 from ..scenario.source import FilePosition, Mapping, Node, Scalar, Sequence, is_edit, put, to_data
 from .fix_changes import steps_missing_from
-from .replaced_values import KeyPath, find_lost_parts, is_list, restore_lost_parts, split_items
+from .replaced_values import KeyPath, find_lost_parts, is_list, only_omits, restore_lost_parts, split_items
 
 _SECTIONS = ("images", "network", "traffic", "programs")
 """The sections that are compared key by key. The topology has already been expanded into the network."""
@@ -39,6 +39,8 @@ class Difference:
     """The position of the value that discards them."""
     restored: tuple[tuple[KeyPath, Node], ...] = field(default=(), compare=False)
     """The value that would keep them, for each device that has this difference."""
+    only_omits: bool = False
+    """Whether the value is a list that discards them and changes nothing else."""
 
     @property
     def key(self) -> str:
@@ -126,8 +128,14 @@ def _compare(
         return
     difference = Difference(path=path, text=_describe(path, old, new))
     if is_written and (lost := find_lost_parts(path, old, new)):
-        restored = ((path, restore_lost_parts(path, old, new, lost)),)
-        difference = replace(difference, lost=_format(path, lost), where=new.where, restored=restored)
+        restored = restore_lost_parts(path, old, new, lost)
+        difference = replace(
+            difference,
+            lost=_format(path, lost),
+            where=new.where,
+            restored=((path, restored),),
+            only_omits=only_omits(path, old, restored, lost),
+        )
     yield difference
 
 

@@ -82,6 +82,18 @@ def restore_lost_parts(path: KeyPath, old: Node, new: Node, lost: list[Node]) ->
     return Sequence(items=(*lost, *words), where=new.where)
 
 
+def only_omits(path: KeyPath, old: Node, restored: Node, lost: list[Node]) -> bool:
+    """Return whether a list differs from ``old`` only in the ``lost`` parts, given its ``restored`` form."""
+    if not is_list(path, old):
+        return False
+    omitted = [to_data(item) for item in lost]
+
+    def remaining(value: Node) -> list[object]:
+        return [data for data in map(to_data, split_items(value)) if data not in omitted]
+
+    return remaining(restored) == remaining(old)
+
+
 def _lost_vlans(old: Node, new: Node) -> list[Node]:
     """Return the VLANs that a switch or a trunk loses. A list also discards the settings of every VLAN."""
     if isinstance(old, Mapping) and any(to_data(settings) for _, settings in old.entries):

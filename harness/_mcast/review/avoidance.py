@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from _mcast.assumptions import Assumption, AssumptionCode
@@ -16,13 +16,15 @@ from .variations import Variations
 
 
 def find_unnamed_removals(
-    variations: Variations, fault: str, differences: Iterable[Difference]
+    variations: Variations, fault: str, differences: Sequence[Difference]
 ) -> Iterator[Assumption]:
     """Yield an assumption for each value of a fix that discards a part of its fault without naming it.
 
-    The assumption is a counterexample if the fix fails with that part. Raises KeyboardInterrupt.
+    The assumption is a counterexample if the fix has another change, and fails with that part.
+    Raises KeyboardInterrupt.
     """
     fix = variations.variant.name
+    has_other_change = len(differences) != 1 or not differences[0].only_omits
     for difference in differences:
         if difference.where is None:
             continue
@@ -41,7 +43,7 @@ def find_unnamed_removals(
             key=difference.key,
             lost=difference.lost,
         )
-        line = variations.failing_line(dict(difference.restored))
+        line = variations.failing_line(dict(difference.restored)) if has_other_change else None
         yield _with_failure(finding, line, "the discarded part")
 
 

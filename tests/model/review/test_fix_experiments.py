@@ -266,6 +266,29 @@ def test_fix_must_name_the_rule_that_it_removes(tmp_path, rules, codes):
     assert review(tmp_path, fixed, {"closed": closed}, **HEALTHY) == withheld_by(codes)
 
 
+IGMP, ICMP = "-A INPUT -p igmp -j ACCEPT", "-A INPUT -p icmp -j ACCEPT"
+
+
+@pytest.mark.parametrize(
+    ("rules", "switch", "exit_code"),
+    [
+        ([IGMP, ICMP], {}, ExitCode.PASSED),
+        ([ICMP, IGMP], {}, ExitCode.UNVERIFIED),
+        ([IGMP, "-A INPUT -p tcp -j ACCEPT"], {}, ExitCode.UNVERIFIED),
+        ([IGMP, ICMP], {"mtu": 9000}, ExitCode.UNVERIFIED),
+    ],
+    ids=["only omitted", "also reordered", "also added", "another setting"],
+)
+def test_omitted_rule_is_a_counterexample_only_beside_another_change(tmp_path, rules, switch, exit_code):
+    def firewall(rules):
+        return {"nodes": {"n3": {"firewall": {"iptables": rules}}}}
+
+    closed = {**STARVED, "network": firewall([IGMP, "-A INPUT -p udp -j DROP", ICMP])}
+    network = {**firewall(rules), "switches": {"sw1": switch}}
+    fixed = {"fixes": "closed", "network": network, "expect": [DELIVERS]}
+    assert review(tmp_path, fixed, {"closed": closed}, **HEALTHY) == (exit_code, ["unnamed-removal"])
+
+
 def test_fix_that_keeps_fewer_senders_is_doubted(tmp_path):
     fixed = {
         "fixes": "pulled",
