@@ -33,6 +33,10 @@ variants:
       - {cluster: ring, at: 18s, ring: whole, quorate: all}
       - {prints: knock, line: Connection refused}
       - {exits: knock, status: 1}
+    accept:
+      - {code: boot-error, subject: n1/netfilter-persistent.service, why: The service rejects the en dash.}
+      - {code: boot-error, subject: n2/netfilter-persistent.service, why: The service rejects the en dash.}
+      - {code: boot-error, subject: n3/netfilter-persistent.service, why: The service rejects the en dash.}
   rules:
     role: fix
     network:

@@ -16,6 +16,8 @@ traffic:
     fencing: {policy: pacemaker, tool: system}
 timeline:
   - {at: 30s, silence: {between: [n2, sw1]}}
+expect:
+  - {cluster: ring, at: 37.5s, ring: split, quorate: all, why: Both nodes keep quorum until one is fenced.}
 variants:
   no-delay:
     role: fault
