@@ -28,7 +28,7 @@ expect: [{deliver: totem, result: all}]
 variants:
   first: {}
   second: {}
-  endless: {duration: 1h, speed: 1}
+  endless: {duration: 3m, speed: 1}
 """
 
 
@@ -52,7 +52,7 @@ def test_labs_start_during_a_search_and_ctrl_c_leaves_none(tmp_path, monkeypatch
     Path("a.scenario.yaml").write_text(SCENARIO, encoding="utf-8")
     records = Path(".harness/a-endless-netns-1/run.jsonl")
 
-    def search_until_the_last_lab_runs(outcome, limit, batch):
+    def search_until_the_last_lab_runs(outcome, limit, batch, *, strict):
         assert not records.exists()
         deadline_s = time.monotonic() + LIMIT_S
         while not (records.exists() and '"arrived"' in records.read_text("utf-8")):
@@ -64,7 +64,7 @@ def test_labs_start_during_a_search_and_ctrl_c_leaves_none(tmp_path, monkeypatch
     monkeypatch.setattr(alternatives, "with_alternatives", search_until_the_last_lab_runs)
     children = find_children()
 
-    exit_code = execute(["run", "--json", "--jobs", "1", "a.scenario.yaml"])
+    exit_code = execute(["run", "--json", "--jobs", "1", "--alternatives", "200", "a.scenario.yaml"])
 
     assert exit_code == ExitCode.INTERRUPTED
     statuses = {result["variant"]: result["status"] for result in json.loads(capsys.readouterr().out)}
