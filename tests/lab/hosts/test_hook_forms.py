@@ -123,6 +123,7 @@ def test_hooks_take_effect_at_boot_exactly_as_the_importer_states(tmp_path):
     with open_lab(scenario, backend="virtual", folder=tmp_path / "runs") as lab:
         script = "; echo ==; ".join(named(SHOW, number) for number, _ in enumerate(forms, 10))
         states = lab.nodes["n1"].run("sh", "-c", script, check=False).stdout.split("==\n")
+        assert {error.unit for error in lab.boot_errors} == {"networking.service"}  # the ineffective hooks
 
     wrong = []
     for (stanza, hook, effects), line, state in zip(forms, lines, states, strict=True):
