@@ -40,7 +40,6 @@ from _mcast.engine.runner.sensitivity import (
     vendor_defaults,
 )
 from _mcast.errors import HarnessError, ScenarioError
-from _mcast.plan.build import build
 from _mcast.plan.controls import plan_control
 from _mcast.plan.serialize.text import digest
 from _mcast.plan.types.conditional import without_folder
@@ -53,6 +52,7 @@ from _mcast.scenario.profiles.descriptions import describe_value
 from _mcast.verdict.acceptance import unaccepted
 from .conclusion import conclude
 from .other_defaults import named_profiles
+from .variations import Variations
 
 _WORK_PER_TRIAL = 2000
 """The ``Batch.work`` that a search may use for each combination that its limit allows.
@@ -387,7 +387,7 @@ def _revise_control(
 
 
 def _plan_like(plan: Plan, variant: LoadedVariant, changed: Profiles) -> Plan:
-    return replace(build(variant.with_profiles(changed)), seed=plan.seed, speed=plan.speed)
+    return Variations(variant, plan).plan_like(variant.with_profiles(changed))
 
 
 def _verdict_of(prediction: Prediction) -> tuple[tuple[str, ...], tuple[Assumption, ...], Influence]:

@@ -44,7 +44,9 @@ def hide_known_secrets(text: str, *, is_fragment: bool = False) -> str:
     secrets = sorted(_known, key=lambda secret: (-len(secret), secret))
     for secret in secrets:
         text = text.replace(secret, HIDDEN)
-    for secret in secrets if is_fragment else ():
+    if not is_fragment:
+        return text
+    for secret in secrets:
         for length in range(min(len(secret), len(text)), _MIN_FRAGMENT - 1, -1):
             if text.endswith(secret[:length]):
                 text = text[:-length] + HIDDEN

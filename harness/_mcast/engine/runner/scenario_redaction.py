@@ -30,7 +30,9 @@ def _program_secrets(scenario: yaml.Node | None) -> Iterator[tuple[int, str]]:
     """Yield the end position and the replacement of each argument, environment value and output pattern."""
     for part in (scenario, *_values(*_values(scenario, key="variants"))):
         for expectations in _values(part, key="expect"):
-            for line in _values(*expectations.value, key="line") if expectations.id == "sequence" else ():
+            if expectations.id != "sequence":
+                continue
+            for line in _values(*expectations.value, key="line"):
                 yield line.end_mark.index, hide_known_secrets(str(line.value))
         for program in _values(*_values(part, key="programs")):
             for value in _values(*_values(program, key="env")):
