@@ -22,7 +22,7 @@ from pathlib import Path
 from _mcast.analysis.observations.model import Phase
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.runner.backends import DEFAULT, MODEL, create, names
+from _mcast.engine.runner.backends import MODEL, NETNS, create, names
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import HostError
@@ -37,7 +37,7 @@ BUILDERS = ("netns", "mininet")
 
 def there_are() -> Iterator[str]:
     """Yield the backends that are available on this host, with the lab backends first."""
-    for name in sorted(names(), key=lambda name: (name == MODEL, name != DEFAULT, name)):
+    for name in sorted(names(), key=lambda name: (name == MODEL, name != NETNS, name)):
         try:
             create(name).check_host()
         except HostError as error:

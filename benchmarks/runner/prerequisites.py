@@ -15,7 +15,7 @@ from benchmarks.agreement.runbook_lab.machine import TOOLS
 from benchmarks.runner.index import Benchmark
 from support.reference.machine import IFUPDOWN2
 
-_BACKENDS = {"labs": backends.DEFAULT, "kernel": backends.VIRTUAL}
+_BACKENDS = {"labs": backends.NETNS, "kernel": backends.VIRTUAL}
 _UNPACKED = {"ifupdown": IFUPDOWN_PACKAGES, "ifupdown2": [IFUPDOWN2], "node-tools": [TOOLS]}
 
 

@@ -30,6 +30,11 @@ def split_at_nodes(text: str, nodes: Collection[str]) -> tuple[tuple[str, ...], 
     return tuple(parts[::2]), parts[1::2]
 
 
+def mentions(command: str, words: Iterable[str]) -> bool:
+    """Return whether a command line contains one of some words, also in a path or a shell script."""
+    return not set(words).isdisjoint(re.findall(r"[\w.-]+", command))
+
+
 def all_nodes(total: int) -> str:
     """Name the whole of a cluster with several nodes: ``both nodes``, ``all four nodes``."""
     return "both nodes" if total == 2 else f"all {_NUMBERS.get(total, total)} nodes"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 import tempfile
 from collections.abc import Mapping
 from dataclasses import replace
@@ -195,9 +196,9 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
 ) -> Outcome:
     """Run a scenario in a lab and evaluate its expectations.
 
-    The default backend is the scenario's ``backend``. Without that key, it is netns, or virtual if this host
-    cannot create namespaces. ``auto`` selects the faster lab. The run folder is created inside ``folder``. A
-    failed expectation is not an error. Raises HarnessError if the lab cannot run. A scenario with a
+    The default backend is the scenario's ``backend``. Without that key, it is ``auto``, which selects the
+    faster of the labs that this host can run. The run folder is created inside ``folder``. A failed
+    expectation is not an error. Raises HarnessError if the lab cannot run. A scenario with a
     ``programs`` section runs only if ``allow_programs`` is true. Programs can set this host's clock or reboot
     it only if ``allow_host_control`` is true. If ``retry`` is false, a run that this host disturbed is not
     retried.
@@ -207,7 +208,7 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     unless ``allow_other_hosts`` is true.
     ``alternatives`` and ``strict`` have the same meaning as for ``predict``.
     """
-    from ..engine.lab_choice import with_chosen_lab  # noqa: PLC0415  predictions need no lab code
+    from ..engine.lab_choice import describe_fallback, with_chosen_lab  # noqa: PLC0415  only for labs
     from ..engine.runner.request import RunRequest  # noqa: PLC0415
     from ..review.assess import Audit  # noqa: PLC0415
     from ..review.runs import Runs  # noqa: PLC0415
@@ -217,8 +218,7 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     switch = None
     if real_switch is not None:
         switch = RealSwitch.parse(real_switch, allow_other_hosts=allow_other_hosts, listen_s=listen_s)
-        backend = backends.requested(backend, plan)
-    backend = backend or plan.backend or backends.first_available()
+    backend = backends.requested(backend, plan)
     check_backend(backend)
     request = RunRequest(
         plan=plan,
@@ -232,6 +232,8 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
         variant=variant,
         explains_fault=True,
     )
+    if note := describe_fallback(request):
+        print(note, file=sys.stderr)  # noqa: T201  the caller would otherwise wait without an explanation
     audit = Audit(strict=strict, alternatives=alternatives, uses_cache=False)
     with Runs(listen=listen, audit=audit) as runs:
         runs.submit(plan.name, with_chosen_lab(request))

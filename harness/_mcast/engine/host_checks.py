@@ -68,7 +68,7 @@ def run_host_checks() -> tuple[Finding, ...]:
     """Run all checks and return their results, with the required capabilities first."""
     if not is_linux():
         return tuple(_system_checks())
-    backends.preload(backends.DEFAULT, with_tools=False)  # each child process would repeat the imports
+    backends.preload(backends.NETNS, with_tools=False)  # each child process would repeat the imports
     checks = (*_system_checks(), *run_kernel_checks(), *_limits(), *_tools(), *_images())
     return (*checks, *_trial_labs(checks), *_virtual_time())
 
@@ -213,8 +213,6 @@ _REPORT = "report this as a bug and include the traceback above"
 _SWITCH = "probe"
 _PORT = "p1"
 _HOST = "n1"
-HOST_FEATURE_CHECKS = tuple(feature.name for feature in kernel_features.FEATURES)
-"""The names of the checks for features that only the commands and programs of a host use."""
 _BRIDGE_QUERIER = "querier state of Linux bridges"
 _BRIDGE_FAMILY = "nftables in the bridge family"
 _EGRESS_HOOK = "nftables egress hook (frame loss on links)"
@@ -223,10 +221,13 @@ DATA_PLANE_CHECKS = (_BRIDGE_QUERIER, _BRIDGE_FAMILY, _EGRESS_HOOK, _FORWARDING)
 """The names of the checks for optional features that switches and links use."""
 
 
-def run_kernel_checks() -> tuple[Finding, ...]:
-    """Run the kernel checks in an isolated child process, whose resources vanish when it exits."""
+def run_kernel_checks(*, with_optional: bool = True) -> tuple[Finding, ...]:
+    """Run the kernel checks in an isolated child process, whose resources vanish when it exits.
+
+    ``with_optional`` includes the features that only the commands and programs of a host use.
+    """
     try:
-        return call_in_child(lambda: tuple(_probe_kernel()))
+        return call_in_child(lambda: tuple(_probe_kernel(with_optional=with_optional)))
     except LabError as error:
         return (
             Finding(
@@ -245,7 +246,7 @@ def _trial_labs(checks: Sequence[Finding]) -> Iterator[Finding]:
     if any(check.needed and not check.ok for check in checks):
         return
     namespaces = _try(
-        "lab in namespaces", partial(_start_lab, backends.DEFAULT), cure=_REPORT, cost=_NO_LABS, needed=True
+        "lab in namespaces", partial(_start_lab, backends.NETNS), cure=_REPORT, cost=_NO_LABS, needed=True
     )
     yield namespaces
     if namespaces.ok and any(check.name == _MNEXEC and check.ok for check in checks):
@@ -262,7 +263,7 @@ def _start_lab(name: str) -> None:
         raise error
 
 
-def _probe_kernel() -> Iterator[Finding]:
+def _probe_kernel(*, with_optional: bool) -> Iterator[Finding]:
     """Check privileges, networking, packet sockets and nftables. Each check depends on the previous check."""
     from .netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
     from .runner import workers  # noqa: PLC0415
@@ -292,7 +293,7 @@ def _probe_kernel() -> Iterator[Finding]:
     )
     yield Finding(name="privileges", ok=True, detail=detail, needed=True)
     yield _files(namespaces.raise_fd_limit())
-    yield from _probe_network()
+    yield from _probe_network(with_optional=with_optional)
 
 
 def _files(limit: int) -> Finding:
@@ -306,7 +307,7 @@ def _files(limit: int) -> Finding:
     )
 
 
-def _probe_network() -> Iterator[Finding]:
+def _probe_network(*, with_optional: bool) -> Iterator[Finding]:
     from .netns.links.fabric import Fabric  # noqa: PLC0415
     from .netns.links.wiring import HostSpec, SwitchSpec  # noqa: PLC0415
     from .netns.linux import error_hints  # noqa: PLC0415
@@ -333,6 +334,7 @@ def _probe_network() -> Iterator[Finding]:
     if built.ok:
         yield _probe_bridge(fabric)
         yield from _probe_data_plane(fabric)
+    if built.ok and with_optional:
         yield _probe_sandbox(fabric)
         yield from _probe_host_features()
     fabric.close()

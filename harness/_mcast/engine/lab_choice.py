@@ -6,7 +6,7 @@ The choice depends only on the plans and on the capabilities of this host, and n
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from enum import IntEnum
@@ -18,12 +18,15 @@ from ..errors import HostError, LabError, ScenarioError
 from ..net.sockets.platform import is_linux
 from ..plan.build import build
 from ..plan.types.model import ExpectProgram, Plan
+from ..text import mentions
 from .kernels import cache as kernel_cache
 from .kernels.support import has_link_type, is_supported_host
 from .runner import backends, load
-from .runner.backends import AUTO, DEFAULT, VIRTUAL
+from .runner.backends import AUTO, NETNS, VIRTUAL
+from .runner.kernel_features import FEATURES, MULTICAST_ROUTING, KernelFeature
 
 if TYPE_CHECKING:
+    from ..plan.types.devices import HostCommand
     from .host_checks import Finding
     from .runner.request import RunRequest
 
@@ -49,14 +52,14 @@ def choose_lab(plan: Plan, support: Callable[[str], Support], prefer: str = "") 
 
     If neither lab can run, the error of namespaces is preferred, because a kernel alone might not help.
     """
-    first = prefer or (VIRTUAL if load.mostly_waits(plan) else DEFAULT)
-    second = DEFAULT if first == VIRTUAL else VIRTUAL
+    first = prefer or (VIRTUAL if load.mostly_waits(plan) else NETNS)
+    second = NETNS if first == VIRTUAL else VIRTUAL
     of_first = support(first)
     if of_first is Support.FULL:
         return first
     of_second = support(second)
     if of_first == of_second < Support.LIMITED:
-        return DEFAULT
+        return NETNS
     return second if of_second > of_first else first
 
 
@@ -82,7 +85,7 @@ def choose_for_programs(option: str | None, plan: Plan) -> str:
 
     ``auto`` prefers virtual time, in which a failure can be replayed exactly.
     """
-    name = option or plan.backend or backends.first_available((VIRTUAL, DEFAULT), is_test=True)
+    name = option or plan.backend or backends.first_available((VIRTUAL, NETNS), is_test=True)
     return resolve_backend(name, [plan], prefer=VIRTUAL, is_test=True)
 
 
@@ -98,16 +101,16 @@ def with_chosen_lab(request: RunRequest) -> RunRequest:
     if request.backend != AUTO:
         return request
     if request.real_switch is not None:
-        return replace(request, backend=DEFAULT)
+        return replace(request, backend=NETNS)
     is_held = request.hold or request.hold_failed  # a lab that is left running follows the host's clock
     if is_held and request.plan.programs:
-        return replace(request, backend=DEFAULT)
+        return replace(request, backend=NETNS)
     plans = [request.plan]
     faults = request.variant.faults if request.variant else ()
     for fault in faults:
         with suppress(ScenarioError):  # the control reports the error
             plans.append(build(fault))
-    lab = resolve_backend(AUTO, plans, prefer=DEFAULT if is_held else "")
+    lab = resolve_backend(AUTO, plans, prefer=NETNS if is_held else "")
     plan = request.plan
     if lab == VIRTUAL and _depends_on_program_speed(plan):
         plan = _with_computing_assumption(plan)
@@ -144,16 +147,13 @@ def describe_real_time(requests: Sequence[RunRequest], faster_command: Callable[
     The note states why ``auto`` cannot use virtual time, or else announces a run of more than a minute.
     """
     for request in requests:
-        if request.backend != AUTO or not _could_skip_idle_time(request):
-            continue
-        note = backends.describe_missing_kernel(REAL_TIME_LIMITS)
-        if note and with_chosen_lab(request).backend == DEFAULT:
+        if note := describe_fallback(request):
             return note
     for request in sorted(requests, key=lambda request: -load.real_time_s(request.plan)):
         plan = request.plan
         if (real_s := load.real_time_s(plan)) <= LONG_RUN_S:
             break
-        if with_chosen_lab(request).backend not in {DEFAULT, "mininet"}:
+        if with_chosen_lab(request).backend not in {NETNS, "mininet"}:
             continue
         note = f"note: {plan.name} takes at least {real_s:.0f} s in real time"
         if not _could_skip_idle_time(request):
@@ -164,6 +164,14 @@ def describe_real_time(requests: Sequence[RunRequest], faster_command: Callable[
             return f"{note}; to skip idle time, run: {faster_command(plan)}"
         return note
     return ""
+
+
+def describe_fallback(request: RunRequest) -> str:
+    """Return a note if ``auto`` must run a long plan in real time, because virtual time cannot start."""
+    if request.backend != AUTO or not _could_skip_idle_time(request):
+        return ""
+    note = backends.describe_missing_kernel(REAL_TIME_LIMITS)
+    return note if note and with_chosen_lab(request).backend == NETNS else ""
 
 
 def _could_skip_idle_time(request: RunRequest) -> bool:
@@ -194,30 +202,51 @@ def _support_in_virtual_time(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks."""
     from ..config.linux_commands import link_types  # noqa: PLC0415  needed only for auto
 
-    for commands in (*(host.commands for host in plan.hosts), *(step.commands for step in plan.actions)):
-        for command in commands:
-            if not all(map(has_link_type, link_types(command.argv))):
-                return Support.UNAVAILABLE
+    for command in _commands(plan):
+        if not all(map(has_link_type, link_types(command.argv))):
+            return Support.UNAVAILABLE
     return Support.FULL
 
 
 def _support_in_namespaces(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks."""
-    from .host_checks import DATA_PLANE_CHECKS, HOST_FEATURE_CHECKS  # noqa: PLC0415  needed only for auto
+    from .host_checks import DATA_PLANE_CHECKS  # noqa: PLC0415  needed only for auto
 
-    missing = {check.name for check in _kernel_checks() if not check.ok}
-    if not missing.isdisjoint(DATA_PLANE_CHECKS):
-        return Support.LIMITED
-    if _may_use_any_kernel_feature(plan) and not missing.isdisjoint(HOST_FEATURE_CHECKS):
-        return Support.LIMITED
+    optional = _optional_features(plan)
+    wanted = {*DATA_PLANE_CHECKS, *(feature.name for feature in optional)}
+    for check in _kernel_checks(with_optional=bool(optional)):
+        if not check.ok and check.name in wanted:
+            return Support.LIMITED
     if _needs_restored_owners(plan) or plan.date:
         return Support.LIMITED
     return Support.FULL
 
 
-def _may_use_any_kernel_feature(plan: Plan) -> bool:
+def _optional_features(plan: Plan) -> Sequence[KernelFeature]:
+    """Return the optional kernel features that a plan may use.
+
+    Virtual time would hide a slow program, so a plan with programs counts only the features that it names.
+    """
     has_filtered_routes = plan.routes and any(router.firewall for router in plan.routers)
-    return bool(plan.linux_hosts or plan.runs_user_software or plan.live_ports_ever or has_filtered_routes)
+    if plan.live_ports_ever or plan.booted_nodes or has_filtered_routes:
+        return FEATURES
+    if not plan.programs:
+        return FEATURES if plan.linux_hosts or plan.used_images else ()
+    lines = [" ".join(program.argv) for program in plan.programs]
+    lines += [" ".join(command.argv) for command in _commands(plan)]
+    script = "\n".join(lines)
+    named = [feature for feature in FEATURES if mentions(script, feature.words.split())]
+    routers = {router.owner for router in plan.routers}
+    if any(program.host in routers for program in plan.programs):
+        named.append(MULTICAST_ROUTING)
+    return named
+
+
+def _commands(plan: Plan) -> Iterator[HostCommand]:
+    for host in plan.hosts:
+        yield from host.commands
+    for step in plan.actions:
+        yield from step.commands
 
 
 def _needs_restored_owners(plan: Plan) -> bool:
@@ -225,12 +254,12 @@ def _needs_restored_owners(plan: Plan) -> bool:
 
 
 def _has_namespaces() -> bool:
-    return is_linux() and all(check.ok for check in _kernel_checks() if check.needed)
+    return is_linux() and all(check.ok for check in _kernel_checks(with_optional=False) if check.needed)
 
 
 @cache
-def _kernel_checks() -> tuple[Finding, ...]:
+def _kernel_checks(*, with_optional: bool) -> tuple[Finding, ...]:
     from .host_checks import run_kernel_checks  # noqa: PLC0415  needed only for auto
 
-    backends.preload(DEFAULT)  # the checks run in a child process, which would repeat the imports
-    return run_kernel_checks()
+    backends.preload(NETNS, with_tools=False)  # the checks run in a child, which would repeat the imports
+    return run_kernel_checks(with_optional=with_optional)

@@ -67,8 +67,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--harness-backend",
         action="append",
         metavar="NAME",
-        help="backend that runs the scenarios (default: the scenario's backend key, or netns; auto selects "
-        "the faster lab; virtual:6.12 selects a specific kernel); "
+        help="backend that runs the scenarios (default: the scenario's backend key, or auto, which "
+        "selects the faster of netns and virtual; virtual:6.12 selects a specific kernel); "
         "repeat the option to run each variant on several backends",
     )
     parser.addini(
@@ -246,7 +246,7 @@ def _check_backends(wanted: list[str], compare: str | None, *, is_option: bool) 
             else "; put file paths before this option, or use --harness-compare=model"
         )
         raise pytest.UsageError(f"--harness-compare: {backends.UnknownBackendError(compare)}{hint}")
-    for name in wanted or [backends.DEFAULT]:
+    for name in wanted or [backends.AUTO]:
         try:
             session.order_backends(name, compare)
         except ValueError as error:
@@ -266,7 +266,7 @@ def _check_captures(ports: list[str], wanted: list[str]) -> None:
     if wanted and all(map(backends.is_simulated, wanted)):
         raise pytest.UsageError(
             f"--harness-pcap requires a lab, but the {wanted[0]} backend does not build one; "
-            f"use --harness-backend {backends.DEFAULT}"
+            f"use --harness-backend {backends.NETNS}"
         )
 
 

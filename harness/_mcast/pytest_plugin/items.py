@@ -1,7 +1,7 @@
 """Pytest collectors for scenario files, with one item per variant and backend.
 
-Collection reads files and resolves plans but builds no labs. An item's ID is ``variant[backend]``. A failed
-item prints the terminal report instead of a traceback.
+Collection reads files and resolves plans but builds no labs. An item's ID is ``variant[backend]``, as
+``backends.label`` names the backend. A failed item prints the terminal report instead of a traceback.
 """
 
 from __future__ import annotations
@@ -108,8 +108,8 @@ class ScenarioFile(pytest.File):
         items = []
         for variant, plan in plans:
             line = source.find(tree, ("variants", plan.variant), key=True).line
-            for name in self._backends(plan):
-                request = self._request(variant, plan, name, runner.parent)
+            for name, backend in self._backends(plan).items():
+                request = self._request(variant, plan, backend, runner.parent)
                 items.append(
                     ScenarioItem.from_parent(
                         self,
@@ -120,13 +120,15 @@ class ScenarioFile(pytest.File):
                         request=request,
                         runner=runner,
                         line=line,
+                        label=name,
                     )
                 )
         return items
 
-    def _backends(self, plan: Plan) -> list[str]:
-        default = plan.backend or self.config.getini(BACKEND_SETTING) or backends.DEFAULT
-        return selected_backends(self.config) or [default]
+    def _backends(self, plan: Plan) -> dict[str, str]:
+        """Return the backends that run a plan, keyed by their names in the items' IDs."""
+        options = selected_backends(self.config) or [plan.backend or self.config.getini(BACKEND_SETTING)]
+        return {backends.label(option, plan): backends.requested(option, plan) for option in options}
 
     def _request(self, variant: LoadedVariant, plan: Plan, backend: str, parent: Path) -> RunRequest:
         compare = self.config.getoption("--harness-compare")
@@ -181,12 +183,13 @@ _PROPERTIES = (
 class ScenarioItem(pytest.Item):
     """A pytest item that runs one scenario variant on one backend."""
 
-    def __init__(self, *, request: RunRequest, runner: Runner, line: int, **rest: Any) -> None:
+    def __init__(self, *, request: RunRequest, runner: Runner, line: int, label: str, **rest: Any) -> None:
         super().__init__(**rest)
         self.request = request
         self.outcome: Outcome | None = None
         self._runner = runner
         self._line = line
+        self._label = label
         self._is_automatic = request.backend == backends.AUTO and not request.compare_leads
         self.stash[START_KEY] = self.start
         self.add_marker("scenario")
@@ -294,7 +297,7 @@ class ScenarioItem(pytest.Item):
 
     def reportinfo(self) -> tuple[Path, int, str]:
         """Return the file, the variant's zero-based line number, and the item's ID."""
-        return self.path, self._line - 1, f"{self.request.plan.name}[{self.request.backend}]"
+        return self.path, self._line - 1, f"{self.request.plan.name}[{self._label}]"
 
 
 def announce_long_run(session: pytest.Session) -> None:

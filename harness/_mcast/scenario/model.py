@@ -88,7 +88,7 @@ class Scenario(Strict):
         None,
         description=(
             "The lab that runs the scenario, unless an option selects a backend. The value auto selects "
-            "the faster lab for each variant. The default is netns."
+            "the faster lab for each variant. The default is auto."
         ),
     )
     seed: int = Field(1, description="The seed for all randomness outside the kernel.")

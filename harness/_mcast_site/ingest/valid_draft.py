@@ -162,5 +162,5 @@ def validate_text(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
         plans = build_all(beside or Path("draft.scenario.yaml"), text=text)
     except ScenarioError as error:
         return error.problems
-    backend = backends.create(backends.DEFAULT)
+    backend = backends.create(backends.NETNS)
     return tuple(problem(plan, refusal, text) for plan in plans for refusal in backend.refusals(plan))

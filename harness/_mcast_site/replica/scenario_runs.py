@@ -89,7 +89,7 @@ class ScenarioRuns:
 
 def _invalidating_disturbance(outcome: Outcome) -> str:
     """Describe the delays or drops that made a real-time run inconclusive, or return an empty string."""
-    if outcome.backend != backends.DEFAULT or outcome.status is not Status.INCONCLUSIVE:
+    if outcome.backend != backends.NETNS or outcome.status is not Status.INCONCLUSIVE:
         return ""
     # A run without expectations is inconclusive too, so a verdict must name this host as the reason.
     is_caused_by_host = any(verdict.machine for verdict in outcome.verdicts)

@@ -222,7 +222,7 @@ def skip_if_unsupported(backend: str) -> None:
 
 @pytest.fixture
 def backend(request):
-    name = getattr(request, "param", backends.DEFAULT)
+    name = getattr(request, "param", backends.NETNS)
     skip_if_unsupported(name)
     return name
 

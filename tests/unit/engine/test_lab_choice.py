@@ -71,7 +71,7 @@ def host(tmp_path, monkeypatch, empty_kernel_wheel):
         failed = [
             host_checks.Finding(name=name, ok=False, detail="", needed=name == "privileges") for name in lacks
         ]
-        monkeypatch.setattr(lab_choice, "_kernel_checks", lambda: failed)
+        monkeypatch.setattr(lab_choice, "_kernel_checks", lambda **_: failed)
 
     return configure
 
@@ -86,6 +86,14 @@ def host(tmp_path, monkeypatch, empty_kernel_wheel):
         ({"duration": 30}, {}, "virtual"),
         ({"rate": 10000}, {}, "netns"),
         ({"extra": PROGRAM}, {}, "netns"),
+        ({"extra": PROGRAM}, {"lacks": ["netem"]}, "netns"),
+        ({"extra": PROGRAM, "node": linux("ip link add name d0 type dummy")}, {"lacks": ["netem"]}, "netns"),
+        (
+            {"extra": PROGRAM, "node": linux("ip link add name b0 type bond")},
+            {"lacks": ["bonding"]},
+            "virtual",
+        ),
+        ({"extra": PROGRAM.replace("sleep", "/sbin/pimd")}, {"lacks": ["multicast routing"]}, "virtual"),
         ({}, {"mark": ""}, "netns"),
         ({"duration": 3}, {"lacks": ["privileges"]}, "virtual"),
         ({}, {"mark": "", "lacks": ["privileges"]}, "netns"),
@@ -178,7 +186,7 @@ def test_link_types_of_the_virtual_kernel_are_enabled_in_its_options():
 
 @pytest.mark.parametrize(
     ("key", "options", "code"),
-    [("", (), 4), ("auto", (), 0), ("virtual", (), 0), ("auto", ("--backend", "netns"), 4), ("model", (), 4)],
+    [("", (), 0), ("auto", (), 0), ("virtual", (), 0), ("auto", ("--backend", "netns"), 4), ("model", (), 4)],
 )
 def test_check_uses_the_key_unless_an_option_overrides_it(host, key, options, code):
     host(mark="")
@@ -198,11 +206,18 @@ def failing_labs(monkeypatch):
 @pytest.mark.parametrize(
     ("scenario", "mark", "options", "lab", "note"),
     [
-        ({}, cache.MARK, (), "netns", f"run: mcast run --backend auto {FILE}"),
-        ({}, "", (), "netns", f"{cache.REMEDY}, and then run: mcast run --backend auto {FILE}"),
-        ({}, "", ("--backend=auto",), "netns", f"replayed exactly; fix: {cache.REMEDY}"),
+        ({}, cache.MARK, (), "virtual", None),
+        ({}, cache.MARK, ("--backend=netns",), "netns", f"run: mcast run --backend auto {FILE}"),
+        (
+            {},
+            "",
+            ("--backend=netns",),
+            "netns",
+            f"{cache.REMEDY}, and then run: mcast run --backend auto {FILE}",
+        ),
+        ({}, "", (), "netns", f"replayed exactly; fix: {cache.REMEDY}"),
         ({"rate": 10000}, cache.MARK, (), "netns", "at least 300 s in real time"),
-        ({"duration": 60}, cache.MARK, (), "netns", None),
+        ({"duration": 60}, cache.MARK, ("--backend=netns",), "netns", None),
         ({"extra": "backend: auto"}, cache.MARK, (), "virtual", None),
         ({"extra": "backend: netns"}, cache.MARK, ("--backend=auto",), "virtual", None),
     ],

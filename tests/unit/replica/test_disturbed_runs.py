@@ -25,12 +25,12 @@ def verdict(status, machine=""):
 def wait_for_delayed_run(monkeypatch, tmp_path):
     monkeypatch.setattr(scenario_runs, "read", lambda _: RECORDS)
     monkeypatch.setattr(scenario_runs, "History", Mock())
-    runs = scenario_runs.ScenarioRuns(backends.DEFAULT, tmp_path, Budget(math.inf))
+    runs = scenario_runs.ScenarioRuns(backends.NETNS, tmp_path, Budget(math.inf))
 
     def wait(status, verdicts):
         outcome = Outcome(
             plan=Mock(),
-            backend=backends.DEFAULT,
+            backend=backends.NETNS,
             folder=tmp_path,
             status=status,
             verdicts=verdicts,

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from _mcast.terminal import replace_unprintable, strip_sequences
-from _mcast.text import count
+from _mcast.text import count, mentions
 from .model import StepExecuted
 from .phrases import format_time
 from .program_records import (
@@ -89,7 +89,7 @@ class ProgramLog:
     def mentioning(self, words: frozenset[str]) -> Iterator[ProgramStarted]:
         """Yield the programs whose command line has one of some words, also in a path or a shell script."""
         for run in self.executions:
-            if not words.isdisjoint(re.findall(r"[\w.-]+", run.started.command)):
+            if mentions(run.started.command, words):
                 yield run.started
 
     def latest(self, program: str, host: str) -> Execution:

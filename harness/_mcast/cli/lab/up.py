@@ -48,7 +48,7 @@ Examples:
 @click.option("--delays", is_flag=True, help="Build links that can delay frames as well as drop them.")
 @click.option(
     "--backend",
-    help=f"Backend that builds the lab. Defaults to the scenario's backend key, or to {backends.DEFAULT}.",
+    help=f"Backend that builds the lab. Defaults to the scenario's backend key, or to {backends.NETNS}.",
 )
 @kernel_option
 @click.option(
@@ -92,7 +92,9 @@ def command(
         scenario=scenario,
         plan=plan,
         # A persistent lab follows the host's clock, so virtual time would not be faster.
-        backend=resolve_backend(backends.requested(backend, plan), [plan], prefer=backends.DEFAULT),
+        backend=resolve_backend(
+            backends.requested(backend, plan, backends.NETNS), [plan], prefer=backends.NETNS
+        ),
         name=name or name_of(plan),
         named=name is not None,
         attached=attached,

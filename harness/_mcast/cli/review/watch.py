@@ -52,7 +52,7 @@ Examples:
 
 @click.command(name="watch", help=_EXAMPLES)
 @click.argument("what", metavar="FILE[::VARIANT]|RUN")
-@backend_option
+@backend_option(backends.NETNS)
 @kernel_option
 @common.seed_option()
 @common.speed_option()
@@ -80,7 +80,7 @@ def command(
     if backend is not None and not backends.is_selectable(backend):
         raise click.BadParameter(str(backends.UnknownBackendError(backend)), param_hint="--backend")
     variant, plan = _one_plan(what, Overrides(seed=seed, speed=speed))
-    backend = backends.requested(backend, plan)
+    backend = backends.requested(backend, plan, backends.NETNS)
     if backends.is_simulated(backend):
         return _watch_prediction(variant, plan, backend, plain=plain, pace=pace)
     request = RunRequest(plan=plan, backend=backend, parent=folder, inspector=inspector_for(plan))

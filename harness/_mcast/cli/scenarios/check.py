@@ -54,7 +54,7 @@ Examples:
 @click.option(
     "--backend",
     help="Check against this backend's limits. "
-    f"Defaults to the scenario's backend key, or to {backends.DEFAULT}.",
+    f"Defaults to the scenario's backend key, or to {backends.AUTO}.",
 )
 @common.json_option(help="Print the valid files and the errors as a JSON object.")
 @common.quiet_option(help="Show only errors.")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
-from _mcast.engine.runner.backends import requested
+from _mcast.engine.runner.backends import label
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import ExitCode
 from _mcast.output import JUNIT, write_output
@@ -20,7 +20,7 @@ def write_junit(outcomes: Iterable[Outcome], backend: str | None, file: Path) ->
     """Write a JUnit file with one test case per run. Raises HostError."""
     cases = [
         RunResult(
-            name=name_of(outcome.plan, requested(backend, outcome.plan)),
+            name=name_of(outcome.plan, label(backend, outcome.plan)),
             exit_code=outcome.exit_code,
             real_s=outcome.real_s,
             result=result_of(outcome),

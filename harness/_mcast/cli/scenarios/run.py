@@ -62,7 +62,7 @@ Examples:
 @click.command(name="run", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
 @common.variant_option()
-@backend_option
+@backend_option(backends.AUTO)
 @kernel_option
 @click.option(
     "--compare",
@@ -122,7 +122,7 @@ Examples:
 @common.all_option()
 @alternatives_option
 @no_cache_option
-def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
+def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     files: tuple[str, ...],
     names: tuple[str, ...],
     backend: str | None,
@@ -167,8 +167,6 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     if not found:
         return ExitCode.NOTHING
     chosen = coverage.select_for_shard(dict(zip(selected, found, strict=True)), backend)
-    if not quiet:
-        warn(chosen.values())
     results = Results(
         wants_json=wants_json,
         quiet=quiet,
@@ -208,6 +206,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
         requests = _with_real_switch(requests, switch)
     if not quiet:
         _announce_real_time(list(requests.values()), files, allow_programs=allow_programs)
+        warn(chosen.values())
     requests = {key: with_chosen_lab(request) for key, request in requests.items()}
     line = ProgressLine(sys.stderr, len(requests))
 
@@ -251,7 +250,7 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
     requests = {key: with_chosen_lab(replace(value, real_switch=switch)) for key, value in requests.items()}
     plans = [attach_real_switch(request).plan for request in requests.values()]
     if plans and can_prompt() and not switch.allow_other_hosts:
-        backends.create(backends.DEFAULT).check_host()
+        backends.create(backends.NETNS).check_host()
         from _mcast.engine.netns.external.attachment import plan_preflight  # noqa: PLC0415
         from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415  needs Linux
 
@@ -287,7 +286,7 @@ def _backend_pair(backend: str | None, compare: str) -> tuple[str | None, str, b
     compared.
     """
     try:
-        lab, other, leads = order_backends(backend or backends.DEFAULT, compare)
+        lab, other, leads = order_backends(backend or backends.AUTO, compare)
     except ValueError as error:
         raise click.BadParameter(str(error), param_hint="--compare") from error
     return (lab if leads else backend), other, leads
@@ -299,7 +298,7 @@ def _reject_lab_options(backend: str, *, hold: bool, captures: bool) -> None:
         if given:
             raise click.UsageError(
                 f"{option} requires a lab, but the {backend} backend does not build one; "
-                f"use --backend {backends.DEFAULT}"
+                f"use --backend {backends.NETNS}"
             )
 
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from _mcast.engine.runner.backends import requested
+from _mcast.engine.runner.backends import label, requested
 from _mcast.engine.runner.events import Event, Finished
 from _mcast.plan.types.model import Plan
 
@@ -84,8 +84,7 @@ class RunBookkeeper:
 
         runs = {}
         for key, plan in selection.items():
-            # The name contains "auto" instead of the chosen lab, so that it is the same on every machine.
-            self._names[key] = durations.name_of(plan, requested(backend, plan))
+            self._names[key] = durations.name_of(plan, label(backend, plan))
             runs[self._names[key]] = plan, requested(backend, plan)
         if self._part is None:
             return selection

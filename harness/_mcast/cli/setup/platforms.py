@@ -92,7 +92,7 @@ def _reference(name: str) -> str:
 
 
 def _run(wanted: dict[str, Profile], folder: Path, jobs: int | None) -> list[table.Row]:
-    backend = backends.create(backends.DEFAULT)
+    backend = backends.create(backends.NETNS)
     runs = folder / "runs"
     requests: dict[str, RunRequest] = {}
     for reference, profile in wanted.items():

@@ -160,4 +160,4 @@ def check_backend(name: str) -> None:
     if not backends.is_selectable(name):
         raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint="--backend")
     if backends.is_simulated(name):
-        raise click.UsageError(f"the {name} backend does not build a lab; use --backend {backends.DEFAULT}")
+        raise click.UsageError(f"the {name} backend does not build a lab; use --backend {backends.NETNS}")

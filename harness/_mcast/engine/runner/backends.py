@@ -17,7 +17,7 @@ from ..long_lived import long_lived_objects
 
 Factory = Callable[..., Backend]
 
-DEFAULT = "netns"
+NETNS = "netns"
 AUTO = "auto"
 """The name that selects a lab for each plan. ``engine.lab_choice`` resolves it before a run is submitted."""
 MODEL = "model"
@@ -28,11 +28,11 @@ A kernel version may be appended after a colon, as in ``virtual:6.12``.
 """
 _FACTORIES: dict[str, str | Factory] = {
     MODEL: "_mcast.engine.model:ModelBackend",
-    "netns": "_mcast.engine.netns:NetnsBackend",
+    NETNS: "_mcast.engine.netns:NetnsBackend",
     "mininet": "_mcast.engine.mininet:MininetBackend",
     VIRTUAL: "_mcast.engine.virtual:VirtualBackend",
 }
-_LINUX_ONLY = frozenset({"netns", "mininet", VIRTUAL})
+_LINUX_ONLY = frozenset({NETNS, "mininet", VIRTUAL})
 
 _VIRTUAL_ADVICE = re.compile(
     r"use --backend virtual(?:, or --harness-backend=virtual with pytest)?"
@@ -40,7 +40,7 @@ _VIRTUAL_ADVICE = re.compile(
 )
 
 _PRELOADED_MODULES: dict[str, str] = {
-    "netns": "_mcast.engine.netns.lab",
+    NETNS: "_mcast.engine.netns.lab",
     "mininet": "_mcast.engine.netns.lab",
     MODEL: "_mcast.engine.model.simulation",
 }
@@ -82,9 +82,17 @@ def is_selectable(name: str) -> bool:
     return name == AUTO or is_known(name)
 
 
-def requested(option: str | None, plan: Plan) -> str:
-    """Return the backend that an option specifies, or else the scenario's backend, or else the default."""
-    return option or plan.backend or DEFAULT
+def requested(option: str | None, plan: Plan, default: str = AUTO) -> str:
+    """Return the backend that an option specifies, or else the scenario's backend, or else ``default``."""
+    return option or plan.backend or default
+
+
+def label(option: str | None, plan: Plan) -> str:
+    """Return the backend's name in the ID of a test, which does not depend on the lab that runs the test.
+
+    Selections, shards and CI histories refer to these IDs.
+    """
+    return requested(option, plan, NETNS)
 
 
 def is_simulated(name: str) -> bool:
@@ -121,7 +129,7 @@ def check_available(name: str, *, is_test: bool = False) -> None:
         check_virtual_time(backend, is_test=is_test)
 
 
-def first_available(names: Iterable[str] = (DEFAULT, VIRTUAL), *, is_test: bool = False) -> str:
+def first_available(names: Iterable[str] = (NETNS, VIRTUAL), *, is_test: bool = False) -> str:
     """Return the first of the named backends that can run on this host.
 
     If no backend can run, raise a HostError that contains the suggested fix for each backend.
@@ -142,12 +150,12 @@ def first_available(names: Iterable[str] = (DEFAULT, VIRTUAL), *, is_test: bool 
 def default_for_replicas() -> str:
     """Return the virtual backend if it can run, and otherwise the real-time backend. Raises HostError."""
     try:
-        return first_available((VIRTUAL, DEFAULT))
+        return first_available((VIRTUAL, NETNS))
     except HostError:
         if is_supported_host():
             raise
     # No kernel can be built here, so only the remedy for the real-time backend is useful.
-    return first_available((DEFAULT,))
+    return first_available((NETNS,))
 
 
 def describe_missing_kernel(consequence: str) -> str:

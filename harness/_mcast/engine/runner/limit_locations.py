@@ -14,7 +14,7 @@ from _mcast.scenario import source
 from _mcast.scenario.source import duration
 from _mcast.scenario.values import split_vlan
 from ..common.base import Backend, UnsupportedSetting
-from .backends import DEFAULT
+from .backends import NETNS
 
 _SECTIONS = ("switches", "bridges", "routers", "nodes")
 
@@ -22,8 +22,8 @@ _SECTIONS = ("switches", "bridges", "routers", "nodes")
 def check_supported(plan: Plan, backend: Backend) -> None:
     """Raise ScenarioError, with source locations, if the backend does not support the plan."""
     refusals = backend.refusals(plan)
-    if plan.real_ports and backend.name != DEFAULT:
-        refusals = (f"this plan uses a real switch, which needs the {DEFAULT} backend",)
+    if plan.real_ports and backend.name != NETNS:
+        refusals = (f"this plan uses a real switch, which needs the {NETNS} backend",)
     if refusals:
         raise ScenarioError(tuple(problem(plan, text) for text in refusals))
 

@@ -85,7 +85,7 @@ def start_lab(request: LabRequest, listen: Listener) -> RunningLab:
     plan, backend = request.plan, backends.create(request.backend)
     check_supported(plan, backend)
     if backend.name.startswith(backends.VIRTUAL):  # the kernel of a persistent lab follows the host's clock
-        check_supported(replace(plan, speed=1.0), backends.create(backends.DEFAULT))
+        check_supported(replace(plan, speed=1.0), backends.create(backends.NETNS))
     check_allowed(plan, plan.images, allowed=request.allow_programs)
     check_host()
     backend.check_host()

@@ -11,7 +11,7 @@ from _mcast.plan.real_switch import stated_settings, with_real_switch
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import load
 from ..netns.external.survey import CONVERGENCE_S, LISTEN_S
-from .backends import DEFAULT
+from .backends import NETNS
 from .request import RunRequest
 
 
@@ -23,8 +23,8 @@ def attach_real_switch(request: RunRequest) -> RunRequest:
     plan, switch = request.plan, request.real_switch
     if switch is None:
         return request
-    if request.backend != DEFAULT or request.compare or request.hold or request.hold_failed:
-        message = f"a real switch needs the {DEFAULT} backend, and its lab cannot be compared or left running"
+    if request.backend != NETNS or request.compare or request.hold or request.hold_failed:
+        message = f"a real switch needs the {NETNS} backend, and its lab cannot be compared or left running"
         raise ArgumentError("real_switch", message)
     variant = load(plan.file).variant(plan.variant)
     return replace(request, plan=with_real_switch(plan, variant, switch.name, switch.interfaces), retry=False)

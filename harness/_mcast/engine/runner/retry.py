@@ -34,7 +34,7 @@ from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.real_programs import installed_clusters
 from _mcast.scenario.source.duration import format_elapsed
 from . import load
-from .backends import DEFAULT, VIRTUAL, check_available, create
+from .backends import NETNS, VIRTUAL, check_available, create
 from .outcome import Outcome
 from .predict import predict
 from .request import RunRequest
@@ -82,7 +82,7 @@ def plan_retry(request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome]
         if not earlier or is_usable or outcome.interrupted or _describe_fault(outcome):
             return None
         first = earlier[0]
-        return _in_real_time(replace(request, plan=first.plan, backend=DEFAULT, suffix=""), first)
+        return _in_real_time(replace(request, plan=first.plan, backend=NETNS, suffix=""), first)
     if not _should_retry(request, outcome):
         return None
     return (None if earlier else _in_virtual_time(request)) or _in_real_time(request, outcome)
@@ -247,7 +247,7 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
     that never sleeps would stall virtual time.
     """
     plan = replace(request.plan, speed=1.0)
-    if request.backend != DEFAULT or request.hold_failed or plan.programs or _is_expensive(plan):
+    if request.backend != NETNS or request.hold_failed or plan.programs or _is_expensive(plan):
         return None
     backend = create(VIRTUAL)
     try:

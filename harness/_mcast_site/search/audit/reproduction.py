@@ -97,7 +97,7 @@ def _checked_text(scenario: dict[str, Data], variants: dict[str, Data]) -> str:
 
 def lab_speed(site: AuditedNetwork) -> float:
     """Return a moderate speed for the lab, or the scenario's own speed if a lab cannot run faster."""
-    lab = backends.create(backends.DEFAULT)
+    lab = backends.create(backends.NETNS)
     can_hurry = site.cluster.made is Made.NATIVE and not lab.refusals(replace(site.plan, speed=_LAB_SPEED))
     return _LAB_SPEED if can_hurry else min(site.plan.speed, _LAB_SPEED)
 

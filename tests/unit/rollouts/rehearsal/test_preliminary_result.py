@@ -31,7 +31,7 @@ def end_labs_with(monkeypatch, error):
     def submit(*_):
         raise error
 
-    monkeypatch.setattr(workflow, "choose_backend", lambda: backends.DEFAULT)
+    monkeypatch.setattr(workflow, "choose_backend", lambda: backends.NETNS)
     monkeypatch.setattr(ScenarioRuns, "submit", submit)
 
 

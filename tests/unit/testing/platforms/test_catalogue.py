@@ -10,7 +10,7 @@ from _mcast.testing.platforms.catalogue import SITUATIONS, plan_of, write_scenar
 
 @pytest.mark.parametrize("name", profiles.names())
 def test_every_profile_has_a_plan_in_every_situation(name, tmp_path):
-    profile, backend = profiles.load(name), backends.create(backends.DEFAULT)
+    profile, backend = profiles.load(name), backends.create(backends.NETNS)
     for situation in SITUATIONS:
         plan = plan_of(write_scenario(situation, profile, name, tmp_path), backend)
         assert not backend.refusals(plan)
