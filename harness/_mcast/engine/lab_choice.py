@@ -141,6 +141,19 @@ def _with_computing_assumption(plan: Plan) -> Plan:
     return replace(plan, assumptions=(*plan.assumptions, assumption))
 
 
+def start_kernels(requests: Sequence[RunRequest]) -> None:
+    """Boot the kernels for the runs of ``auto`` together, while the first of them runs the trial.
+
+    The other kernels would otherwise boot only after the trial. ``auto`` must not be resolved yet.
+    """
+    wanted = [request for request in requests if request.backend == AUTO and _could_skip_idle_time(request)]
+    if len(wanted) > 1:
+        from .virtual import VirtualBackend  # noqa: PLC0415  needs Linux
+
+        with suppress(HostError, LabError), VirtualBackend().booting(len(wanted)):
+            backends.check_available(VIRTUAL)
+
+
 def describe_real_time(requests: Sequence[RunRequest], faster_command: Callable[[Plan], str]) -> str:
     """Return one note about the runs in real time, or an empty string. ``auto`` must not be resolved yet.
 
@@ -170,7 +183,11 @@ def describe_fallback(request: RunRequest) -> str:
     """Return a note if ``auto`` must run a long plan in real time, because virtual time cannot start."""
     if request.backend != AUTO or not _could_skip_idle_time(request):
         return ""
-    note = backends.describe_missing_kernel(REAL_TIME_LIMITS)
+    plan = request.plan
+    consequence = f"{plan.name} takes at least {load.real_time_s(plan):.0f} s in real time"
+    if plan.speed == 1 and not (plan.tools or plan.connections or plan.booted_nodes):
+        consequence += ' unless it sets "speed"'
+    note = backends.describe_missing_kernel(consequence)
     return note if note and with_chosen_lab(request).backend == NETNS else ""
 
 

@@ -382,11 +382,13 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
     """Warn if a lab run would take minutes because the scenario sets no speed.
 
     Scenarios that run installed programs are exempt, because installed programs must run in real time.
-    Scenarios that permit virtual time are also exempt.
+    So are those for which the default backend selects virtual time, because a run reports a missing kernel.
     """
     if "speed" in variant.scenario.model_fields_set or plan.duration_s < LONG_S:
         return
     if plan.backend in {"auto", "virtual"} or any(tool.made is Made.SYSTEM for tool in plan.tools):
+        return
+    if not plan.backend and (plan.booted_nodes or not plan.programs):
         return
     minutes = plan.duration_s / 60
     takes = f"{minutes:.0f} minute{'s' * (round(minutes) != 1)}"

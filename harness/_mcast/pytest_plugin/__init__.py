@@ -9,14 +9,15 @@ else is imported when a YAML file or a test with the fixture is collected. Other
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator
-from contextlib import AbstractContextManager, ExitStack
+from collections.abc import Generator, Iterable, Iterator
+from contextlib import AbstractContextManager, ExitStack, nullcontext
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from ..engine.long_lived import long_lived_objects
 from ..scenario.file_names import SUFFIXES, YAML_SUFFIXES
 from ..testing.lab_hooks import LAB_HOOKS, Opener
 from .root_directory import check_option_values
@@ -35,6 +36,7 @@ from .shared import (
     SKIP_REASON,
     START_KEY,
     TOLD_KEY,
+    controls_lab,
     selected_backends,
     tell,
 )
@@ -270,6 +272,17 @@ def _check_captures(ports: list[str], wanted: list[str]) -> None:
         )
 
 
+class ScenarioFile(pytest.File):
+    """The collector for one ``*.scenario.yaml`` file. pytest also creates it for unselected files."""
+
+    def collect(self) -> Iterable[pytest.Item]:
+        """Return the items of all variants. Raises CollectError, which lists all errors of the file."""
+        with long_lived_objects():
+            from .items import collect_variants  # noqa: PLC0415  needed only for scenario files
+
+        return collect_variants(self)
+
+
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
     """Return a collector for a file if it is a multicast-harness scenario. Otherwise, return None."""
     if not file_path.name.endswith(SUFFIXES):
@@ -278,15 +291,11 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
         from .misnamed_files import collect_misnamed  # noqa: PLC0415  needed only for YAML files
 
         return collect_misnamed(file_path, parent)
-    from ..engine.long_lived import long_lived_objects  # noqa: PLC0415
     from ..scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
 
     if not is_scenario_file(file_path):
         parent.config.stash.setdefault(LEFT_OUT_KEY, {})[file_path] = None
         return None
-    with long_lived_objects():
-        from .items import ScenarioFile  # noqa: PLC0415  needed only for scenario files
-
     collector: pytest.Collector = ScenarioFile.from_parent(parent, path=file_path)
     return collector
 
@@ -294,7 +303,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Repeat a test that uses one of the fixtures for each of its seeds, backends and saved schedules."""
     if FIXTURE in metafunc.fixturenames:
-        from .lab_fixture import parametrize  # noqa: PLC0415  needed only for such tests
+        from .lab_cases import parametrize  # noqa: PLC0415  needed only for such tests
 
         parametrize(metafunc)
     if SEARCH_FIXTURE in metafunc.fixturenames:
@@ -344,9 +353,9 @@ def pytest_runtestloop(session: pytest.Session) -> None:
     if session.config.option.collectonly or _collection_failed(session):
         return
     if RUNNER_KEY in session.config.stash:
-        from .items import announce_long_run  # noqa: PLC0415  needed only for scenario files
+        from .items import prepare_labs  # noqa: PLC0415  needed only for scenario files
 
-        announce_long_run(session)
+        prepare_labs(session)
     if _is_worker(session.config):
         return
     for item in session.items:
@@ -372,11 +381,25 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
 @pytest.hookimpl(wrapper=True, specname="pytest_runtest_protocol")
 def pytest_follow_open_lab(item: pytest.Item) -> Generator[None, object, object]:
     """Take part in each ``open_lab`` call during the set-up, the call and the teardown of a test."""
+    if controls_lab(item) and not item.config.pluginmanager.has_plugin(FIXTURE):
+        _prepare_first_lab(item)
     LAB_HOOKS.append(partial(_open_own_lab, item))
     try:
         return (yield)
     finally:
         LAB_HOOKS.pop()
+
+
+def _prepare_first_lab(item: pytest.Item) -> None:
+    """Import and register the plugins that follow labs, while the kernel of the first test boots."""
+    from ..engine.runner.backends import booting_for_test  # noqa: PLC0415  needed only for such tests
+    from .lab_cases import first_backend  # noqa: PLC0415
+
+    is_skipped = item.get_closest_marker("skip") is not None
+    with nullcontext() if is_skipped else booting_for_test(first_backend(item)), long_lived_objects():
+        from .lab_fixture import open_labs_of  # noqa: PLC0415
+
+    open_labs_of(item.config)
 
 
 def _open_own_lab(item: pytest.Item, opener: Opener, given: dict[str, Any]) -> AbstractContextManager[Lab]:

@@ -21,7 +21,7 @@ from ..reporting.results import Result, load_test_result
 from ..site_tools import declared_advice
 from . import lab_results
 from .items import ScenarioItem
-from .shared import FIXTURE
+from .shared import FIXTURE, controls_lab
 
 
 class HtmlReportPlugin:
@@ -90,7 +90,7 @@ class HtmlReportPlugin:
             run = self._runs.get(item.nodeid)
             if run is None and isinstance(item, ScenarioItem):
                 self._runs[item.nodeid] = Run(result=_not_run(item), folder=None)
-            elif run is None and lab_results.controls_lab(item):
+            elif run is None and controls_lab(item):
                 self._runs[item.nodeid] = Run(result=lab_results.not_run(item), folder=None)
             elif run is not None and run.result.state == "interrupted" and run.folder is not None:
                 # After Ctrl-C, the output of a test is only in its run folder.

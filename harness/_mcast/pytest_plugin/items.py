@@ -18,7 +18,7 @@ import pytest
 from ..analysis.comparison.model import Agreement
 from ..analysis.verdicts.judge import Status
 from ..api.inspecting import inspector_for
-from ..engine.lab_choice import describe_real_time, with_chosen_lab
+from ..engine.lab_choice import describe_real_time, start_kernels, with_chosen_lab
 from ..engine.long_lived import long_lived_objects
 from ..engine.runner import backends
 from ..engine.runner.captures import parse_port, resolve_ports
@@ -89,76 +89,78 @@ class _UnverifiedError(Exception):
     """Raised when a scenario meets its expectations, but the pass is withheld."""
 
 
-class ScenarioFile(pytest.File):
-    """The collector for one ``*.scenario.yaml`` file."""
+def collect_variants(collector: pytest.File) -> Iterable[pytest.Item]:
+    """Return the pytest items for all variants in the scenario file.
 
-    def collect(self) -> Iterable[pytest.Item]:
-        """Return the pytest items for all variants in the scenario file.
-
-        If the file is invalid, raises a CollectError that lists all errors.
-        """
-        file = _shown(self.path)
-        try:
-            with long_lived_objects():
-                plans = self._plans(file)
-            tree = source.read(file)
-        except ScenarioError as error:
-            raise self.CollectError("\n".join(str(problem) for problem in error.problems)) from None
-        runner = _runner(self.config)
-        items = []
-        for variant, plan in plans:
-            line = source.find(tree, ("variants", plan.variant), key=True).line
-            for name, backend in self._backends(plan).items():
-                request = self._request(variant, plan, backend, runner.parent)
-                items.append(
-                    ScenarioItem.from_parent(
-                        self,
-                        name=f"{plan.variant}[{name}]",
-                        # Set the node ID explicitly: pytest 9.2 does not split the name, and --lf would not
-                        # find the item.
-                        nodeid=f"{self.nodeid}::{plan.variant}[{name}]",
-                        request=request,
-                        runner=runner,
-                        line=line,
-                        label=name,
-                    )
+    If the file is invalid, raises a CollectError that lists all errors.
+    """
+    config, file = collector.config, _shown(collector.path)
+    try:
+        with long_lived_objects():
+            plans = _plans(config, file)
+        tree = source.read(file)
+    except ScenarioError as error:
+        raise collector.CollectError("\n".join(str(problem) for problem in error.problems)) from None
+    runner = _runner(config)
+    items = []
+    for variant, plan in plans:
+        line = source.find(tree, ("variants", plan.variant), key=True).line
+        for name, backend in _backends(config, plan).items():
+            request = _request(config, variant, plan, backend, runner.parent)
+            items.append(
+                ScenarioItem.from_parent(
+                    collector,
+                    name=f"{plan.variant}[{name}]",
+                    # Set the node ID explicitly: pytest 9.2 does not split the name, and --lf would not
+                    # find the item.
+                    nodeid=f"{collector.nodeid}::{plan.variant}[{name}]",
+                    request=request,
+                    runner=runner,
+                    line=line,
+                    label=name,
                 )
-        return items
+            )
+    return items
 
-    def _backends(self, plan: Plan) -> dict[str, str]:
-        """Return the backends that run a plan, keyed by their names in the items' IDs."""
-        options = selected_backends(self.config) or [plan.backend or self.config.getini(BACKEND_SETTING)]
-        return {backends.label(option, plan): backends.requested(option, plan) for option in options}
 
-    def _request(self, variant: LoadedVariant, plan: Plan, backend: str, parent: Path) -> RunRequest:
-        compare = self.config.getoption("--harness-compare")
-        lab, other, leads = order_backends(backend, compare) if compare else (backend, "", False)
-        return RunRequest(
-            plan=plan,
-            variant=variant,
-            backend=lab,
-            parent=parent,
-            hold_failed=self.config.getoption("--harness-hold"),
-            allow_host_control=self.config.getoption("--harness-allow-host-control"),
-            retry=not self.config.getoption("--harness-no-retry"),
-            inspector=inspector_for(plan),
-            explains_fault=self.config.getoption("verbose", 0) > 0,
-            compare=other,
-            compare_leads=leads,
-            allow_programs=self.config.getoption("--harness-allow-programs")
-            or self.config.getini("harness_allow_programs"),
-        )
+def _backends(config: pytest.Config, plan: Plan) -> dict[str, str]:
+    """Return the backends that run a plan, keyed by their names in the items' IDs."""
+    options = selected_backends(config) or [plan.backend or config.getini(BACKEND_SETTING)]
+    return {backends.label(option, plan): backends.requested(option, plan) for option in options}
 
-    def _plans(self, file: Path) -> list[tuple[LoadedVariant, Plan]]:
-        """Return all variants in the file, each with its plan.
 
-        Raises ScenarioError listing the errors of every variant.
-        """
-        seed = self.config.getoption("--harness-seed")
-        return [
-            (variant, plan if seed is None else replace(plan, seed=seed))
-            for variant, plan in build_variants(file)
-        ]
+def _request(
+    config: pytest.Config, variant: LoadedVariant, plan: Plan, backend: str, parent: Path
+) -> RunRequest:
+    compare = config.getoption("--harness-compare")
+    lab, other, leads = order_backends(backend, compare) if compare else (backend, "", False)
+    return RunRequest(
+        plan=plan,
+        variant=variant,
+        backend=lab,
+        parent=parent,
+        hold_failed=config.getoption("--harness-hold"),
+        allow_host_control=config.getoption("--harness-allow-host-control"),
+        retry=not config.getoption("--harness-no-retry"),
+        inspector=inspector_for(plan),
+        explains_fault=config.getoption("verbose", 0) > 0,
+        compare=other,
+        compare_leads=leads,
+        allow_programs=config.getoption("--harness-allow-programs")
+        or config.getini("harness_allow_programs"),
+    )
+
+
+def _plans(config: pytest.Config, file: Path) -> list[tuple[LoadedVariant, Plan]]:
+    """Return all variants in the file, each with its plan.
+
+    Raises ScenarioError listing the errors of every variant.
+    """
+    seed = config.getoption("--harness-seed")
+    return [
+        (variant, plan if seed is None else replace(plan, seed=seed))
+        for variant, plan in build_variants(file)
+    ]
 
 
 _PROPERTIES = (
@@ -300,8 +302,11 @@ class ScenarioItem(pytest.Item):
         return self.path, self._line - 1, f"{self.request.plan.name}[{self._label}]"
 
 
-def announce_long_run(session: pytest.Session) -> None:
-    """Print a note if a selected scenario is slow in real time. With xdist, the first worker prints it."""
+def prepare_labs(session: pytest.Session) -> None:
+    """Start the kernels of the selected scenarios, and print a note if a scenario is slow in real time.
+
+    With xdist, each worker starts kernels as it needs them, and the first worker prints the note.
+    """
     config = session.config
     if getattr(config, "workerinput", {}).get("workerid", "gw0") != "gw0":
         return
@@ -310,6 +315,8 @@ def announce_long_run(session: pytest.Session) -> None:
         options.append("--harness-allow-programs")
     items = (item for item in session.items if isinstance(item, ScenarioItem))
     requests = [item.request for item in items if item.get_closest_marker("skip") is None]
+    if not hasattr(config, "workerinput"):
+        start_kernels(requests)
     if note := describe_real_time(requests, lambda plan: shlex.join(("pytest", *options, str(plan.file)))):
         show_progress(config, f"{note}\n")
 

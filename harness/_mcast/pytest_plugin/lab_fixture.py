@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
-from dataclasses import dataclass
 from functools import partial
-from itertools import product
 from typing import Any
 
 import pytest
@@ -17,52 +15,17 @@ from ..engine.runner import backends
 from ..errors import ArgumentError, HostError, ImageError, ScenarioError
 from ..testing.fixture import Lab, open_lab
 from .host_errors import may_skip, with_pytest_remedy
+from .lab_cases import Case, first_backend
 from .lab_options import HOST_CONTROL, PCAP, reject_options, salt_of, shared_paths
 from .lab_results import attach, folder_name, labs_folder, recorder_of
 from .open_labs import open_labs_of, replay_command
 from .progress import show_progress
-from .shared import CASE_FIXTURE, FIXTURE, selected_backends, tell
+from .shared import CASE_FIXTURE, FIXTURE, tell
 
 _LAB_OPTIONS = ("delays", "shared", "output_limit")
 _OPTIONS = ("backend", "seeds", *_LAB_OPTIONS)
 _USAGE = f'@pytest.mark.{FIXTURE}("FILE::VARIANT")'
 _ANNOUNCED = pytest.StashKey[bool]()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Case:
-    """The backend and seed for one run of a parametrized test. None selects the default."""
-
-    backend: str | None
-    seed: int | None
-    name: str = ""
-    """The ID of the run, which is empty if the test is not repeated."""
-
-
-def parametrize(metafunc: pytest.Metafunc) -> None:
-    """Repeat a test for each of its seeds, and for each backend if the command line selects several."""
-    values = [pytest.param(case, id=case.name) for case in cases(metafunc) if case.name]
-    if values and CASE_FIXTURE in metafunc.fixturenames:  # the user may have overridden the fixture
-        metafunc.parametrize(CASE_FIXTURE, values, indirect=True)
-
-
-def cases(metafunc: pytest.Metafunc) -> list[_Case]:
-    """Return each run of a test."""
-    config = metafunc.config
-    open_labs_of(config)
-    marker = metafunc.definition.get_closest_marker(FIXTURE)
-    options = {} if marker is None else marker.kwargs
-    names: Sequence[str | None] = selected_backends(config) or [None]
-    if options.get("backend"):
-        names = [options["backend"]]
-    seeds = options.get("seeds")
-    if seeds is not None and (not isinstance(seeds, range | list | tuple) or not seeds):
-        pytest.fail(f"{metafunc.definition.nodeid}: seeds must be a non-empty list or range", pytrace=False)
-    found = []
-    for name, seed in product(names, seeds or [None]):
-        parts = (name if len(names) > 1 else "", f"seed{seed}" if seeds else "")
-        found.append(_Case(backend=name, seed=seed, name="-".join(filter(None, parts))))
-    return found
 
 
 def lab_arguments(request: pytest.FixtureRequest) -> tuple[Any, dict[str, Any]]:
@@ -84,8 +47,7 @@ def lab_arguments(request: pytest.FixtureRequest) -> tuple[Any, dict[str, Any]]:
         pytest.fail(
             f"unknown {FIXTURE} option {unknown[0]!r}; use one of: {', '.join(_OPTIONS)}", pytrace=False
         )
-    only = keywords.get("backend") or next(iter(selected_backends(config)), None)
-    case = parameter if isinstance(parameter, _Case) else _Case(backend=only, seed=None)
+    case = parameter if isinstance(parameter, Case) else Case(backend=first_backend(item), seed=None)
     override = config.getoption("--harness-seed")
     options = {name: keywords[name] for name in _LAB_OPTIONS if name in keywords}
     options["shared"] = shared_paths(config, options.get("shared", ()))

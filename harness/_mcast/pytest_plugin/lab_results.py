@@ -24,7 +24,7 @@ from ..reporting.text.assumptions import from_data
 from ..text import count
 from .runner import runs_folder
 from .shard_key import PART_KEY
-from .shared import ASSUMPTIONS, FIXTURE, SEARCH_FIXTURE
+from .shared import ASSUMPTIONS, controls_lab
 
 _ATTRIBUTE = "harness_run"
 """The test report attribute that holds a result and its run folder."""
@@ -128,11 +128,6 @@ def recorder_of(config: pytest.Config) -> ResultRecorder:
         config.pluginmanager.register(ResultRecorder(), _PLUGIN)
     recorder: ResultRecorder = config.pluginmanager.getplugin(_PLUGIN)
     return recorder
-
-
-def controls_lab(item: pytest.Item) -> bool:
-    """Return whether an item uses one of the fixtures that open labs."""
-    return not {FIXTURE, SEARCH_FIXTURE}.isdisjoint(getattr(item, "fixturenames", ()))
 
 
 def attach(

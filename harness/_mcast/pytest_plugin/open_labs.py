@@ -24,8 +24,8 @@ from ..testing.fixture.session import LabHeldError
 from ..testing.lab_hooks import Opener
 from .host_errors import correct_remedies, may_skip
 from .lab_options import HOLD, HOST_CONTROL, PCAP, with_options
-from .lab_results import attach, controls_lab, id_of, recorder_of
-from .shared import ASSUMPTIONS, FIXTURE, IS_CALLED_KEY, SEARCH_FIXTURE, SKIP_REASON, tell
+from .lab_results import attach, id_of, recorder_of
+from .shared import ASSUMPTIONS, FIXTURE, IS_CALLED_KEY, SEARCH_FIXTURE, SKIP_REASON, controls_lab, tell
 
 ASSUMED_KEY: pytest.StashKey[tuple[Assumption, ...]] = pytest.StashKey()
 """The item stash key for the assumptions of a fault search, whose labs have already closed."""

@@ -22,7 +22,7 @@ from ..search.faults.space import Faults
 from ..testing.fixture import LabFailure
 from ..text import count
 from ..verdict.acceptance import unaccepted
-from . import lab_fixture, lab_results
+from . import lab_cases, lab_fixture, lab_results
 from .lab_options import HOLD, PCAP, reject_options
 from .open_labs import ASSUMED_KEY
 from .progress import show_progress
@@ -34,7 +34,7 @@ _PROGRESS_EVERY_S = 10.0
 def parametrize(metafunc: pytest.Metafunc) -> None:
     """Create a test for each search, and a regression test for each schedule that a search has saved."""
     marks = getattr(pytest.mark, SEARCH_FIXTURE)
-    cases = lab_fixture.cases(metafunc)
+    cases = lab_cases.cases(metafunc)
     values = [pytest.param(case, id=_search_id(case.name), marks=marks) for case in cases]
     saved = sorted(_schedules_folder(metafunc.definition).glob("*.json"))
     values += [pytest.param(path, id=path.stem) for path in saved]

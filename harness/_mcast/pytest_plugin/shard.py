@@ -21,10 +21,10 @@ from ..testing.sharding.durations import Durations
 from ..testing.sharding.local_shard import LocalShard
 from ..testing.sharding.partition import parse_shard
 from .items import ScenarioItem
-from .lab_results import attached_result, controls_lab, not_run
+from .lab_results import attached_result, not_run
 from .runner import runs_folder
 from .shard_key import PART_KEY
-from .shared import TOLD_KEY, tell
+from .shared import TOLD_KEY, controls_lab, tell
 
 _KNOWN = "harness_durations"
 

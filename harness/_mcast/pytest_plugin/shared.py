@@ -62,6 +62,11 @@ def selected_backends(config: pytest.Config) -> list[str]:
     return config.getoption("--harness-backend") or ([] if setting in {"", "auto"} else [setting])
 
 
+def controls_lab(item: pytest.Item) -> bool:
+    """Return whether an item uses one of the fixtures that open labs."""
+    return not {FIXTURE, SEARCH_FIXTURE}.isdisjoint(getattr(item, "fixturenames", ()))
+
+
 def tell(config: pytest.Config, *sentences: str) -> None:
     """Add messages to the terminal summary, ignoring duplicates and empty strings."""
     config.stash.setdefault(TOLD_KEY, {}).update(dict.fromkeys(filter(None, sentences)))

@@ -3,11 +3,12 @@
 import os
 import signal
 import sys
+import time
 from pathlib import Path
 
 import pytest
 
-from _mcast.engine.virtual import connection
+from _mcast.engine.virtual import idle_kernels
 from _mcast.engine.virtual.memory import MEMORY_MB
 from _mcast.testing.fixture import open_lab
 from tests.lab.node_files import read_text
@@ -70,10 +71,27 @@ def test_values_depend_on_the_seed_but_not_on_earlier_labs_or_the_caller(opened,
     assert other_seed["tcp"] != expected["tcp"]
     assert probe(opened) == expected
 
-    monkeypatch.setattr(connection, "_idle", {})  # boot another kernel
+    monkeypatch.setattr(idle_kernels, "_idle", {})  # boot another kernel
     monkeypatch.setenv("PATH", f"/missing:{tmp_path}:{os.environ['PATH']}")
     monkeypatch.setenv("PADDING", "x" * 5000)
     assert probe(opened, folder="a/longer/path", shared=[tmp_path / "missing"]) == expected
+
+
+def test_values_do_not_depend_on_how_long_a_new_kernel_waits_for_its_first_lab(opened, kernel, monkeypatch):
+    expected = probe(opened)
+    monkeypatch.setattr(idle_kernels, "_idle", {})
+    machine = idle_kernels.ensure_one(kernel, MEMORY_MB, has_ovs=False)[-1]
+    deadline_s = time.monotonic() + 120
+    with machine.taken():
+        while cpu_s(machine.pid) < 2:  # several times the work of a boot
+            assert time.monotonic() < deadline_s
+            time.sleep(0.05)
+    assert probe(opened) == expected
+
+
+def cpu_s(process):
+    fields = Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def test_values_are_identical_after_changes_in_etc_and_in_the_folders_of_packages(opened):
@@ -102,7 +120,7 @@ def test_kernel_settings_of_an_earlier_lab_do_not_remain(opened):
 def test_labs_leave_no_host_files_open_in_their_kernel(opened, kernel):
     with opened():
         pass
-    files = Path(f"/proc/{connection._idle[kernel, MEMORY_MB, False][-1]._process.pid}/fd")
+    files = Path(f"/proc/{idle_kernels._idle[kernel, MEMORY_MB, False][-1]._process.pid}/fd")
 
     def count_open_roots():
         return sum(file.readlink() == Path("/") for file in files.iterdir())

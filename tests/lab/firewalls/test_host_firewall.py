@@ -7,7 +7,7 @@ import textwrap
 import pytest
 
 from _mcast.analysis.verdicts.judge import Status
-from _mcast.engine.netns.hosts import host_state
+from _mcast.engine.netns.hosts import required_tools
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import HostError, LabError
@@ -90,7 +90,7 @@ def test_rejected_rule_error_includes_node_rule_and_tool_output(tmp_path, rules,
 
 
 def test_missing_tool_is_reported_before_build(tmp_path, monkeypatch):
-    monkeypatch.setattr(host_state, "find_tool", lambda tool: None)
+    monkeypatch.setattr(required_tools, "find_tool", lambda tool: None)
     path = tmp_path / "wall.scenario.yaml"
     path.write_text(
         "scenario: rules without a tool\nsource: here\n"

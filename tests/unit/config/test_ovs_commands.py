@@ -4,7 +4,7 @@ import pytest
 
 from _mcast.config.linux_commands import parse_command
 from _mcast.config.ovs_commands import created_bridges
-from _mcast.engine.netns.hosts import commands, host_state
+from _mcast.engine.netns.hosts import commands, required_tools
 from _mcast.engine.netns.switches import vswitchd
 from _mcast.errors import HostError
 from _mcast.plan.build import build_all
@@ -63,6 +63,6 @@ def test_missing_daemon_is_reported_with_its_package(tmp_path, monkeypatch):
     file.write_text(SCENARIO)
 
     with pytest.raises(HostError) as raised:
-        host_state.check_tools(*build_all(file))
+        required_tools.check_tools(*build_all(file))
 
     assert raised.value.cure == "apt-get install openvswitch-switch"

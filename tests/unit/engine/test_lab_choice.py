@@ -215,7 +215,7 @@ def failing_labs(monkeypatch):
             "netns",
             f"{cache.REMEDY}, and then run: mcast run --backend auto {FILE}",
         ),
-        ({}, "", (), "netns", f"replayed exactly; fix: {cache.REMEDY}"),
+        ({}, "", (), "netns", f'300 s in real time unless it sets "speed"; fix: {cache.REMEDY}'),
         ({"rate": 10000}, cache.MARK, (), "netns", "at least 300 s in real time"),
         ({"duration": 60}, cache.MARK, ("--backend=netns",), "netns", None),
         ({"extra": "backend: auto"}, cache.MARK, (), "virtual", None),

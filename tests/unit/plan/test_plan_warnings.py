@@ -111,13 +111,13 @@ def test_unambiguous_file_has_no_warnings(tmp_path: Path, text: str) -> None:
         (
             FILE,
             "speed: 100\n",
-            "",
-            f'12:29: {LAB} 5 minutes of real time; with "speed: 100" it takes 3 s',
+            "backend: netns\n",
+            f'13:29: {LAB} 5 minutes of real time; with "speed: 100" it takes 3 s',
         ),
         (
             FILE.replace("until: 300s, ", ""),
             "speed: 100\n",
-            "duration: 10m\n",
+            "duration: 10m\nbackend: netns\n",
             f'3:11: {LAB} 10 minutes of real time; with "speed: 100" it takes 6 s',
         ),
         (

@@ -12,7 +12,7 @@ import click
 
 from _mcast.api.inspecting import inspector_for
 from _mcast.engine.common.real_switch import RealSwitch
-from _mcast.engine.lab_choice import describe_real_time, with_chosen_lab
+from _mcast.engine.lab_choice import describe_real_time, start_kernels, with_chosen_lab
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.events import Event, Finished, LabLeftRunning, Listener, ignore
 from _mcast.engine.runner.folder import DEFAULT_PARENT
@@ -204,6 +204,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     if real_switch is not None:
         switch = RealSwitch.parse(real_switch, allow_other_hosts=allow_other_hosts, listen_s=listen_first)
         requests = _with_real_switch(requests, switch)
+    start_kernels(list(requests.values()))
     if not quiet:
         _announce_real_time(list(requests.values()), files, allow_programs=allow_programs)
         warn(chosen.values())

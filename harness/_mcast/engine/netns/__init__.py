@@ -72,7 +72,7 @@ class NetnsBackend:
 
     def check_programs(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if the plan needs a missing program or real switch."""
-        from .hosts import host_state  # noqa: PLC0415
+        from .hosts import required_tools  # noqa: PLC0415
         from .switches import vswitchd  # noqa: PLC0415
 
         mapped = {plan.switch(name).chassis for name in plan.real_switches}
@@ -81,7 +81,7 @@ class NetnsBackend:
                 f"this scenario requires a real switch as {unmapped[0]}",
                 "map its ports with mcast run --real-switch or pytest --harness-real-switch",
             )
-        host_state.check_tools(plan)
+        required_tools.check_tools(plan)
         vswitchd.check_tools(plan)
         if plan.tools:
             from .workloads import installed_programs  # noqa: PLC0415  most plans have no tools

@@ -115,8 +115,7 @@ class Lab:
         self._follow_in_sandboxes: Callable[[Action], None] = self._power.follow
         """Applies an action to the sandboxes. The supervisor of the user's programs takes this task over."""
         self._stalls = StallMonitor(self._loop, self._clock, emit)
-        needs_tools = plan.tools or devices.runs_user_programs or options.programs is not None
-        self._tools = self._make_tools() if needs_tools else None
+        self._tools = self._make_tools() if plan.tools or plan.booted_nodes else None
         self._ears = QuerySniffers(
             plan,
             self._loop,
@@ -464,10 +463,8 @@ class Lab:
         from .fencing.devices import FencingDevices  # noqa: PLC0415  rarely needed
         from .fencing.node_resets import NodeResets  # noqa: PLC0415
 
-        assert self._tools is not None
-        resets = NodeResets(
-            self._plan, self._loop, self._clock, self._emit, self._execute, self._tools.follow_reset
-        )
+        follow_reset = (lambda *_: None) if self._tools is None else self._tools.follow_reset
+        resets = NodeResets(self._plan, self._loop, self._clock, self._emit, self._execute, follow_reset)
         self._fencing = FencingDevices(resets, self._loop, self._devices.namespaces)
         self._stack.callback(self._fencing.close)
         self._fencing.open()

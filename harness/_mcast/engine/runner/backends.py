@@ -5,17 +5,21 @@ from __future__ import annotations
 import gc
 import re
 from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from importlib import import_module
+from typing import TYPE_CHECKING
 
 from _mcast.errors import HarnessError, HostError
 from _mcast.net.sockets.platform import is_linux, require_linux
-from _mcast.plan.types.model import Plan
-from ..common.base import Backend, Emit, Options
 from ..kernels.support import is_supported_host
 from ..long_lived import long_lived_objects
 
-Factory = Callable[..., Backend]
+if TYPE_CHECKING:
+    from _mcast.plan.types.model import Plan
+    from ..common.base import Backend, Emit, Options
+
+Factory = Callable[..., "Backend"]
 
 NETNS = "netns"
 AUTO = "auto"
@@ -145,6 +149,15 @@ def first_available(names: Iterable[str] = (NETNS, VIRTUAL), *, is_test: bool = 
     problems = dict.fromkeys(error.missing for error in refused)
     remedies = dict.fromkeys(error.cure for error in refused)
     raise HostError("; ".join(problems), "; or ".join(remedies))
+
+
+def booting_for_test(option: str | None) -> AbstractContextManager[None]:
+    """Return a context in which a kernel boots, if a test with a backend option is likely to need it."""
+    if (option or AUTO) not in {AUTO, VIRTUAL} or not is_supported_host():
+        return nullcontext()
+    from ..virtual.idle_kernels import booting_ahead  # noqa: PLC0415  needs Linux
+
+    return booting_ahead()
 
 
 def default_for_replicas() -> str:

@@ -7,17 +7,18 @@ allows, and no event is ever late. ``GuestKernel`` starts the kernels, whose ini
 
 from __future__ import annotations
 
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from _mcast.errors import HostError
 from _mcast.net.sockets.platform import cores
-from _mcast.plan.types.model import Plan
-from ..common.base import Emit, Options
 
 if TYPE_CHECKING:
+    from _mcast.plan.types.model import Plan
+    from ..common.base import Emit, Options
     from ..common.programs import LabConnection
     from .guest_kernel import GuestKernel
 
@@ -93,6 +94,17 @@ class VirtualBackend:
         if len(started) < cores():
             started.append(GuestKernel(kernel))
 
+    @contextmanager
+    def booting(self, count: int) -> Iterator[None]:
+        """Start up to ``count`` kernels, and let all but the first boot while the ``with`` block uses it."""
+        for _ in range(count):
+            self.prepare()
+        with ExitStack() as stack:
+            for machine in _machines[self._found()][1:]:
+                if not machine.has_had_job:  # any other kernel would let virtual time pass
+                    stack.enter_context(machine.taken(beside_caller=True))
+            yield
+
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
         """Run a lab in any free guest kernel and emit the lab's records.
 
@@ -125,9 +137,10 @@ class VirtualBackend:
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
         from _mcast.config.ovs_commands import VSCTL  # noqa: PLC0415
-        from ..netns.hosts.host_state import tool_users  # noqa: PLC0415
+        from ..netns.hosts.required_tools import tool_users  # noqa: PLC0415
         from . import memory  # noqa: PLC0415
-        from .guest_kernel import GuestKernel, run  # noqa: PLC0415
+        from .guest_kernel import GuestKernel  # noqa: PLC0415
+        from .running_job import run  # noqa: PLC0415
 
         kernel = self._found()
         memory_mb = memory.limit_mb(plan)

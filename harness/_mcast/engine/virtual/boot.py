@@ -18,6 +18,8 @@ from .memory import MEMORY_MB
 INIT_SCRIPT = "init"
 BOOTED_MARKER = "booted"
 """The file that the init script creates next to itself."""
+LAST_JOB = "last"
+"""The file beside the init script that contains the number of the kernel's latest job."""
 _IN_VIRTUAL_TIME = (
     "time-travel=inf-cpu",
     "time-travel-start=0",  # otherwise the files that the kernel creates while it boots have the host's date

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -10,13 +9,9 @@ from _mcast.errors import LabError
 from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
 from ..common.programs import Finish, Reply, Request
-from . import memory
-from .guest_kernel import GuestKernel
+from . import idle_kernels, memory
 from .mailbox import Mailbox
-
-_idle: dict[tuple[Path, int, bool], list[GuestKernel]] = {}
-"""The guest kernels that earlier tests have left in a clean state, keyed by their boot parameters."""
-os.register_at_fork(after_in_child=_idle.clear)  # a child process must start its own kernels
+from .running_job import submit
 
 
 class GuestConnection:
@@ -26,14 +21,8 @@ class GuestConnection:
     """
 
     def __init__(self, kernel: Path, plan: Plan, options: Options, emit: Emit) -> None:
-        memory_mb = memory.limit_mb(plan)
-        has_ovs = bool(plan.booted_nodes)
-        self._idle = _idle.setdefault((kernel, memory_mb, has_ovs), [])
-        self._machine = (
-            self._idle.pop()
-            if self._idle
-            else GuestKernel(kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs, may_outlive_parent=True)
-        )
+        self._idle = idle_kernels.ensure_one(kernel, memory.limit_mb(plan), has_ovs=bool(plan.booted_nodes))
+        self._machine = self._idle.pop()
         self._is_waiting = False
         self._is_reusable = True
         with ExitStack() as stack:
@@ -41,7 +30,7 @@ class GuestConnection:
             self._lock = stack.enter_context(ExitStack())
             self._lock.enter_context(self._machine.taken())
             self._machine.suspend()
-            self._job = self._machine.submit(plan, options, emit)
+            self._job = submit(self._machine, plan, options, emit)
             self._mailbox = Mailbox(self._job.folder)
             self._mailbox.create()
             self._stack = stack.pop_all()

@@ -18,14 +18,17 @@ _CLAIM = "\0mcast-processor-"
 
 
 @contextmanager
-def pinned_to_one_cpu(group: int) -> Iterator[None]:
+def pinned_to_one_cpu(group: int, *, beside_caller: bool = False) -> Iterator[None]:
     """Pin a guest kernel's process group to one CPU, and reserve the CPU during the ``with`` block.
 
     Other guest kernels avoid a reserved CPU. The caller's current CPU is tried first, because the scheduler
-    chose that CPU based on load. If no CPU is free, the caller's CPU is shared.
+    chose that CPU based on load. If no CPU is free, the caller's CPU is shared. With ``beside_caller``, the
+    caller's CPU is tried last.
     """
     here = current_processor()
     allowed = sorted(os.sched_getaffinity(0), key=lambda number: (number < here, number))
+    if beside_caller:
+        allowed.append(allowed.pop(0))
     with socket.socket(socket.AF_UNIX) as claim:
         chosen = next((number for number in allowed if _claims(claim, number)), allowed[0])
         for process in map(int, filter(str.isdigit, os.listdir("/proc"))):  # noqa: PTH208  only names needed

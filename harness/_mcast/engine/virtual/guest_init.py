@@ -55,6 +55,8 @@ _BEFORE_A_TICK_NS = 10
 Coarse clocks advance in steps that are counted from the time at which the date was set. If the date were set
 midway between two ticks, the clock values would depend on whether the idle kernel had skipped a tick.
 """
+_FOR_PROGRAMS = "_mcast.engine.virtual.guest_programs"
+_FOR_TOOLS = "_mcast.engine.netns.workloads.probes"
 _SEED = Path("/sys/module/random/parameters/seed")
 _SNAPSHOT = Path("/sys/module/physmem/parameters/snapshot")
 """The interface of ``kernels/snapshot_patches.py``."""
@@ -69,13 +71,14 @@ def serve(machine: Path) -> None:
     gc.disable()  # imports create many objects and little garbage
     # The lab module reads /proc. Importing it here saves each lab the import.
     import_module("_mcast.engine.netns.lab")
-    import_module("_mcast.engine.netns.workloads.probes")
     import_module("_mcast.engine.netns.linux.userns")
+    import_module("_mcast.engine.netns.external.attachment")
+    import_module("_mcast.engine.common.neighbour_table")
     first = Job.of(machine, 1)
     while not first.is_wanted():  # sleeping would make the state of the kernel depend on the host's speed
         pass
-    if first.has_programs():  # import once per kernel instead of once per lab
-        import_module("_mcast.engine.virtual.guest_programs")
+    # Import once per kernel instead of once per lab. The labs of tests run no probe tools.
+    import_module(_FOR_PROGRAMS if first.has_programs() else _FOR_TOOLS)
     gc.freeze()
     gc.enable()
     own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)

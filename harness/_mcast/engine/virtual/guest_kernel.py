@@ -1,9 +1,11 @@
-"""Start User Mode Linux (UML) kernels, run labs in them one at a time, and collect the records.
+"""Start, suspend and stop a User Mode Linux (UML) kernel.
 
-Booting takes a few seconds, mostly for Python's imports, so a kernel is started once and reused. The kernel
-is suspended between labs, because its clock would otherwise keep skipping ahead. Guest programs are host
+Booting is slow, mostly because of Python's imports, so a kernel is started once and reused. The kernel is
+suspended between labs, because its clock would otherwise keep skipping ahead. Guest programs are host
 processes that would outlive their kernel. These programs therefore share one process group, which a guard
 process kills when the parent exits for any reason.
+
+This module imports little, so that a kernel can boot while the rest of the harness is imported.
 """
 
 from __future__ import annotations
@@ -16,30 +18,21 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import replace
 from pathlib import Path
-from typing import TypeVar
 
-from _mcast.analysis.observations.record import Reader
-from _mcast.errors import HostError, LabError, WriteError
+from _mcast.errors import LabError
 from _mcast.net.sockets.termination_signals import signals_blocked
-from _mcast.plan.types.model import Plan
-from ..common.base import Emit, Options
+from ..kernels.polling_patches import HOST_NAME_SIZE, PROCESS_NAME_SIZE, RUNNING_VARIABLE
 from . import boot, memory
 from .cpu_affinity import pinned_to_one_cpu
-from .job import Job
-from .watchdog import KERNEL_ENVIRONMENT, Watchdog
 
-_Result = TypeVar("_Result")
-_FIRST_POLL_INTERVAL_S = 0.0005
-_POLL_INTERVAL_S = 0.01
-_LONG_POLL_INTERVAL_S = 0.2
+POLL_INTERVAL_S = 0.01
+BOOT_LIMIT_S = 60.0
 _EXIT_LIMIT_S = 5.0
-_BOOT_LIMIT_S = 60.0
-_POLL_FRACTION = 0.02
-"""The polling interval of a long wait, as a fraction of the time waited so far."""
+_ENVIRONMENT = {RUNNING_VARIABLE: " " * (PROCESS_NAME_SIZE + HOST_NAME_SIZE), "HOME": "."}
+"""The space in which a kernel publishes its running process, and a home, without which the kernel panics."""
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """The shell script that kills a guest kernel's process group and removes the kernel's folder.
 
@@ -49,9 +42,7 @@ _GUARDED = 'read _ && exec "$@" </dev/null'
 """A shell wrapper that delays a guest kernel's start until the cleanup process knows the kernel's process
 group.
 """
-CONSOLE_LOG = "console.log"
 _LAST_LINES = 20
-_DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
 
 
 class GuestKernel:
@@ -81,30 +72,29 @@ class GuestKernel:
         atexit.register(self.close)
 
     def _start(self, kernel: Path, line: int | None, wanted: bytes) -> None:
-        self._folder = Path(tempfile.mkdtemp(prefix="mcast-virtual-"))
-        self._console = self._folder / "console"
+        self.folder = Path(tempfile.mkdtemp(prefix="mcast-virtual-"))
+        self._console = self.folder / "console"
         if line is not None:
-            (self._folder / "wanted").write_bytes(wanted)
+            (self.folder / "wanted").write_bytes(wanted)
         self._guard = subprocess.Popen(  # noqa: S603  our own temporary folder
-            ("/bin/sh", "-c", _GUARD, "guard", str(self._folder)),
+            ("/bin/sh", "-c", _GUARD, "guard", str(self.folder)),
             stdin=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
             start_new_session=True,
         )
-        boot.write_init_script(self._folder, "guest_init" if line is None else "persistent_init")
+        boot.write_init_script(self.folder, "guest_init" if line is None else "persistent_init")
         command = boot.command(kernel, line, self._memory_mb, has_ovs_datapath=self._has_ovs_datapath)
         with self._console.open("wb") as console:
             self._process = subprocess.Popen(  # noqa: S603  a kernel that the user has built
                 ("/bin/sh", "-c", _GUARDED, "guarded", *command),
-                cwd=self._folder,
+                cwd=self.folder,
                 stdin=subprocess.PIPE,
                 stdout=console,
                 stderr=subprocess.STDOUT,
                 # A stopped process group receives SIGHUP if it loses its parent in the same session.
                 start_new_session=self._may_outlive_parent,
                 process_group=None if self._may_outlive_parent else 0,
-                # The kernel creates a folder in $HOME/.uml, and panics if HOME is not set.
-                env=os.environ | KERNEL_ENVIRONMENT | {"HOME": "."},
+                env=os.environ | _ENVIRONMENT,
                 pass_fds=() if line is None else (line,),
             )
         _send_line(self._guard, f"{self._process.pid}\n")
@@ -118,8 +108,13 @@ class GuestKernel:
         self._guard.communicate(b"\n")
         self._process.communicate()  # waits, and closes the pipe
         deadline_s = time.monotonic() + _EXIT_LIMIT_S
-        while self._folder.exists() and time.monotonic() < deadline_s:  # a fork cannot wait for the guard
-            time.sleep(_POLL_INTERVAL_S)
+        while self.folder.exists() and time.monotonic() < deadline_s:  # a fork cannot wait for the guard
+            time.sleep(POLL_INTERVAL_S)
+
+    @property
+    def pid(self) -> int:
+        """The ID of the kernel's process and of its process group."""
+        return self._process.pid
 
     @property
     def guard_descriptor(self) -> int:
@@ -136,13 +131,14 @@ class GuestKernel:
             process.returncode = 0  # otherwise Python warns that the process is still running
 
     @contextmanager
-    def taken(self) -> Iterator[bool]:
+    def taken(self, *, beside_caller: bool = False) -> Iterator[bool]:
         """Lock and resume the guest kernel for the duration of the ``with`` block.
 
-        Yield False if the kernel is already in use, or has been removed.
+        Yield False if the kernel is already in use, or has been removed. ``beside_caller`` specifies that the
+        caller keeps computing, so that the kernel needs another CPU.
         """
         try:
-            lock = os.open(self._folder, os.O_RDONLY | os.O_CLOEXEC)
+            lock = os.open(self.folder, os.O_RDONLY | os.O_CLOEXEC)
         except FileNotFoundError:
             yield False
             return
@@ -153,7 +149,7 @@ class GuestKernel:
                 yield False
                 return
             try:
-                with pinned_to_one_cpu(self._process.pid):
+                with pinned_to_one_cpu(self._process.pid, beside_caller=beside_caller):
                     self._signal(signal.SIGCONT)
                     yield True
             finally:
@@ -169,36 +165,21 @@ class GuestKernel:
         """Resume a suspended kernel."""
         self._signal(signal.SIGCONT)
 
-    def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Run a lab in this kernel. Re-raises the lab's error, and raises LabError if the kernel fails.
+    def abandon(self) -> None:
+        """Kill the kernel, so that no process submits another job to it."""
+        with suppress(OSError):
+            os.killpg(self._process.pid, signal.SIGKILL)
+            self._console.unlink()
 
-        An interrupt or a lack of memory kills the kernel, because its next job would have to wait for the
-        abandoned lab.
-        """
-        try:
-            self.submit(plan, options, emit).wait(lambda: None)
-        except (KeyboardInterrupt, memory.OutOfMemoryError):
-            with suppress(OSError):
-                os.killpg(self._process.pid, signal.SIGKILL)
-                self._console.unlink()
-            raise
+    @property
+    def has_had_job(self) -> bool:
+        """Whether any process has submitted a lab to this kernel."""
+        return (self.folder / boot.LAST_JOB).exists()
 
     @property
     def is_abandoned(self) -> bool:
         """Whether any process has killed or removed this kernel. Its console file then no longer exists."""
         return not self._console.exists()
-
-    def submit(self, plan: Plan, options: Options, emit: Emit) -> RunningJob:
-        """Submit a lab to the kernel as a job. The caller must hold the lock that ``taken`` acquires."""
-        try:
-            job = Job.next_in(self._folder)
-            job.write(plan, replace(options, folder=options.folder.absolute()))
-        except OSError as full:
-            raise WriteError(f"cannot write to {self._folder}: {full.strerror}", _DISK_FULL_HINT) from full
-        watchdog = None
-        if options.programs is not None:
-            watchdog = Watchdog(job.heartbeat, self._process.pid, options.programs.stall_limit_s)
-        return RunningJob(self, job, emit, watchdog, options.folder / CONSOLE_LOG)
 
     def console_tail(self) -> str:
         """Return the last lines of the kernel's console output.
@@ -223,9 +204,9 @@ class GuestKernel:
 
     def check_boot(self) -> None:
         """Raise LabError if the kernel has not started its init process."""
-        if not (self._folder / boot.BOOTED_MARKER).exists():
+        if not (self.folder / boot.BOOTED_MARKER).exists():
             raise LabError(
-                f"the User Mode Linux kernel did not boot within {_BOOT_LIMIT_S:g} s:\n{self.console_tail()}"
+                f"the User Mode Linux kernel did not boot within {BOOT_LIMIT_S:g} s:\n{self.console_tail()}"
             )
 
     def is_alive(self) -> bool:
@@ -246,82 +227,7 @@ class GuestKernel:
             os.kill(self._process.pid, number)
 
 
-class RunningJob:
-    """The host's view of a lab that a guest kernel is running."""
-
-    def __init__(
-        self, machine: GuestKernel, job: Job, emit: Emit, watchdog: Watchdog | None, console_log: Path
-    ) -> None:
-        self._console_log = console_log
-        self.folder = job.folder
-        self._machine = machine
-        self._job = job
-        self._emit = emit
-        self._watchdog = watchdog
-        self._reader = Reader(job.records)
-
-    def wait(self, poll: Callable[[], _Result | None]) -> _Result | None:
-        """Run the kernel and emit the lab's records until ``poll`` returns a result, or until the lab ends.
-
-        Return None if the lab has ended. Re-raises the lab's error, and raises LabError if the kernel fails.
-        """
-        if self._watchdog is not None:
-            self._watchdog.reset()
-        interval_s, waited_s = _FIRST_POLL_INTERVAL_S, 0.0
-        self._machine.resume()
-        try:
-            while (result := poll()) is None and not self._job.ended()[0]:
-                self._forward_records()
-                if not self._machine.is_alive():
-                    raise self._machine.crash_error(self._console_log)
-                if waited_s > _LONG_POLL_INTERVAL_S:
-                    self._machine.check_memory()
-                if waited_s > _BOOT_LIMIT_S:
-                    self._machine.check_boot()
-                if self._watchdog is not None:
-                    self._watchdog.check()
-                time.sleep(interval_s)
-                waited_s += interval_s
-                limit_s = min(max(waited_s * _POLL_FRACTION, _POLL_INTERVAL_S), _LONG_POLL_INTERVAL_S)
-                interval_s = min(interval_s * 1.2, limit_s)
-        except LabError:
-            self._machine.check_memory()
-            raise
-        finally:
-            self._machine.suspend()
-        self._forward_records()
-        # The loss of any process could decide the verdict, even if the lab has not noticed it.
-        self._machine.check_memory()
-        if result is None:
-            self._finish()
-        return result
-
-    def _forward_records(self) -> None:
-        for record in self._reader.new():
-            self._emit(record)
-
-    def _finish(self) -> None:
-        _, error = self._job.ended()
-        self._job.remove()
-        if isinstance(error, HostError) and error.missing.startswith(str(self.folder.parent)):
-            raise WriteError(error.missing, _DISK_FULL_HINT)
-        if error is not None:
-            raise error
-
-
 def _send_line(process: subprocess.Popen[bytes], line: str) -> None:
     assert process.stdin is not None
     process.stdin.write(line.encode())
     process.stdin.flush()
-
-
-def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emit) -> bool:
-    """Run a lab in the first guest kernel that becomes free. Return False if all of them are abandoned."""
-    while not all(machine.is_abandoned for machine in machines):
-        for machine in machines:
-            with machine.taken() as free:
-                if free and not machine.is_abandoned:
-                    machine.run(plan, options, emit)
-                    return True
-        time.sleep(_POLL_INTERVAL_S)
-    return False

@@ -10,6 +10,7 @@ from itertools import count
 from ..common.base import Options
 from ..netns.fencing import devices  # noqa: F401  loaded once for all labs
 from ..netns.persistent import lockstep  # noqa: F401  loaded once for all labs
+from ..netns.workloads.multicast_watch import watch  # noqa: F401  loaded once for all labs
 from .job import Job
 from .mailbox import GuestController, Mailbox
 

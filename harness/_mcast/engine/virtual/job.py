@@ -13,6 +13,7 @@ from typing import Self
 from _mcast.errors import HarnessError, LabError
 from _mcast.plan.types.model import Plan
 from ..common.base import Options
+from .boot import LAST_JOB
 
 _RESULT_BYTES = 65536
 """The disk space, in bytes, reserved for a job's result.
@@ -38,7 +39,7 @@ class Job:
     @classmethod
     def next_in(cls, machine: Path) -> Self:
         """Create the folder for the next job. The caller must have exclusive use of the guest kernel."""
-        last = machine / "last"
+        last = machine / LAST_JOB
         number = int(last.read_text(encoding="ascii")) + 1 if last.exists() else 1
         last.write_text(str(number), encoding="ascii")
         job = cls.of(machine, number)

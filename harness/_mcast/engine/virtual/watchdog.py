@@ -16,10 +16,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from ..common.programs import PROGRAM_VARIABLE, STALL_VARIABLE, TimeStalledError
-from ..kernels.polling_patches import HOST_NAME_SIZE, PROCESS_NAME_SIZE, RUNNING_VARIABLE
+from ..kernels.polling_patches import PROCESS_NAME_SIZE, RUNNING_VARIABLE
 
-KERNEL_ENVIRONMENT = {RUNNING_VARIABLE: " " * (PROCESS_NAME_SIZE + HOST_NAME_SIZE)}
-"""The variable that reserves the space in which a guest kernel publishes its running process."""
 _SAMPLE_S = 0.5
 _NAME_SAMPLES = 25
 _FIRST_SAMPLE, _CPU_SHARE, _MAX_EXTENSION = 0.25, 0.5, 10

@@ -2,9 +2,10 @@
 
 import pytest
 
-from _mcast.engine.virtual.guest_kernel import GuestKernel, RunningJob
+from _mcast.engine.virtual.guest_kernel import GuestKernel
 from _mcast.engine.virtual.job import Job
 from _mcast.engine.virtual.memory import MEMORY_MB, OutOfMemoryError, required_mb
+from _mcast.engine.virtual.running_job import RunningJob
 from _mcast.errors import LabError
 
 REPORT = "Memory is full: files 10, programs 950, kernel 30, largest 330 corosync on n1\n"

@@ -9,20 +9,16 @@ from collections.abc import Sequence
 from functools import partial
 
 from _mcast.config.linux_commands import LinuxCommand
-from _mcast.config.ovs_commands import VSCTL
 from _mcast.engine.common.guest import is_guest_kernel
-from _mcast.errors import HostError, RuleRejectedError
+from _mcast.errors import RuleRejectedError
 from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.model import End, Plan, PlanHost
 from ..links.fabric import Fabric
 from ..linux.interfaces import find_address, is_up
 from ..linux.namespaces import inside
-from ..switches import vswitchd
-from .commands import CommandResult, RunVsctl, find_tool, run_commands
+from .commands import CommandResult, RunVsctl, run_commands
 from .host_vswitch import HostVswitch, disable_checksum_offload
 
-_PACKAGES = {"ip": "iproute2", "bridge": "iproute2", "tc": "iproute2", "nft": "nftables", "ipset": "ipset"}
-"""The Debian package of each tool. The remaining tools are part of iptables."""
 _MISSING_FEATURE = re.compile(
     r"unknown device type|(?:kind|name) is unknown|not supported|not found|missing kernel module"
     r"|table does not exist|no such file or directory|cannot open (?:netlink socket|session)|failed to load",
@@ -34,35 +30,6 @@ _LOST_WITH_LINK = ("address", "route", "neighbour", "neighbor", "nexthop")
 _READY_LIMIT_S = 3.0
 """The time allowed for a carrier to reach stacked interfaces, and for duplicate address detection."""
 _POLL_S = 0.01
-
-
-def tool_users(plan: Plan) -> dict[str, str]:
-    """Return each tool that the plan's hosts need, with a description of its first use."""
-    users: dict[str, str] = {}
-    for host in plan.hosts:
-        for rule in host.firewall:
-            users.setdefault(rule.tool, f"the firewall rules of {host.name}")
-    hosts = ((host.name, host.commands) for host in plan.hosts)
-    for name, commands in (*hosts, *((action.target, action.commands) for action in plan.actions)):
-        for command in commands:
-            users.setdefault(command.argv[0], f"the commands of {name}")
-    if plan.has_address_moves:
-        users.setdefault("ip", "the move_address steps")
-    return users
-
-
-def check_tools(plan: Plan) -> None:
-    """Raise HostError, with the package to install, if a tool that the plan's hosts need is missing."""
-    users = tool_users(plan)
-    if VSCTL in users and (find_tool(VSCTL) is None or vswitchd.missing()):
-        tool, package = vswitchd.missing() or (VSCTL, vswitchd.TOOLS["ovs-vswitchd"])
-        raise HostError(
-            f"{users[VSCTL]} require Open vSwitch, but {tool} is not installed", f"apt-get install {package}"
-        )
-    for tool, user in users.items():
-        if tool != "sysctl" and find_tool(tool) is None:
-            package = _PACKAGES.get(tool, "iptables")
-            raise HostError(f"{user} require {tool}, which is not installed", f"apt-get install {package}")
 
 
 def set_up(host: PlanHost, run_vsctl: RunVsctl | None = None) -> None:

@@ -9,12 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from _mcast.plan.topology.static_routes import StaticRoute
 from _mcast.plan.types.bonds import BondOptions
-from ..linux.host_ipv6 import HostIPv6
-from ..linux.messages import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
+from ..linux.interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
+
+if TYPE_CHECKING:
+    from ..linux.host_ipv6 import HostIPv6
 
 BRIDGE = "br0"
 """The name of the bridge in every switch."""

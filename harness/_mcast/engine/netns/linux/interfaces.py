@@ -15,6 +15,9 @@ from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PlanHost
 from .netlink import HEADER, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NetlinkSocket, attributes
 
+IGMPV2_REPORT_INTERVAL_MS = 10_000
+IGMPV3_REPORT_INTERVAL_MS = 1_000
+"""The kernel's default intervals between the unsolicited reports of an interface."""
 _SIOCSIFFLAGS = 0x8914
 _ADDRESS_BODY = struct.Struct("=BBBBI")
 """struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""

@@ -24,6 +24,7 @@ from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
 from _mcast.net.wire.membership import Address
 from _mcast.plan.topology.static_routes import StaticRoute
+from .interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
 from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST
 
 RTM_NEWLINK = 16
@@ -57,11 +58,6 @@ _RT_SCOPE_UNIVERSE, _RT_SCOPE_LINK = 0, 253
 """The route scopes from linux/rtnetlink.h. A directly connected address has link scope."""
 _U32 = struct.Struct("=I")
 
-IGMPV2_REPORT_INTERVAL_MS = 10_000
-IGMPV3_REPORT_INTERVAL_MS = 1_000
-"""The kernel's default IGMPv3 unsolicited report interval, in milliseconds
-(``igmpv3_unsolicited_report_interval``).
-"""
 
 BRIDGE_OPTIONS: Final[Mapping[str, str]] = {
     "ageing_time": "IFLA_BR_AGEING_TIME",
