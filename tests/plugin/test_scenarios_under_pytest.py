@@ -411,6 +411,27 @@ def test_without_scenarios_nothing_heavy_is_imported(pytester: pytest.Pytester) 
 
 
 @pytest.mark.slow
+def test_unselected_lab_tests_start_no_kernel(pytester: pytest.Pytester, scenario: Scenario) -> None:
+    scenario("a", "good")
+    pytester.makepyfile(
+        test_mine="""
+        import sys
+        import pytest
+
+        @pytest.mark.mcast_lab("a.scenario.yaml", seeds=range(2))
+        def test_lab(mcast_lab): pass
+
+        def test_imports():
+            assert not {"pydantic", "_mcast.engine.virtual"} & set(sys.modules)
+        """
+    )
+
+    result = pytester.runpytest_subprocess("-p", "no:hypothesispytest", "test_mine.py", "-k", "imports")
+
+    result.assert_outcomes(passed=1, deselected=2)
+
+
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_xdist_workers_run_their_items(pytester: pytest.Pytester, scenario: Scenario) -> None:
     for name in ("a", "b"):
