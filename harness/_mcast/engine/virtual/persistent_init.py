@@ -47,13 +47,15 @@ def serve(folder: Path) -> None:
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
     mount_devices()
+    gc.disable()  # imports create many objects and little garbage
     wanted = (folder / "wanted").read_bytes()
     plan, scenario, name, home, options = pickle.loads(wanted)  # noqa: S301  written by our parent
     import_module("_mcast.engine.netns.lab")  # reads /proc
-    import_module("_mcast.engine.netns.workloads.probes")
+    import_module("_mcast.engine.netns.persistent.daemon")  # the sessions share these modules
     restore_attributes(options.images.values())
     os.chdir(home)
     gc.freeze()
+    gc.enable()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # let the kernel reap orphaned processes
     notes_reader, notes_writer = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     if not os.fork():

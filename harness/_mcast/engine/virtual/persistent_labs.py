@@ -23,6 +23,7 @@ from ..control import addresses
 from ..control.multiplexer import Multiplexer
 from ..netns.network.limits import refusals
 from . import memory
+from .cpu_affinity import pinned_to_one_cpu
 from .guest_kernel import GuestKernel
 
 _NICE = -10
@@ -70,6 +71,7 @@ def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, opti
         closing(
             GuestKernel(kernel, line=there.fileno(), wanted=wanted, memory_mb=memory.limit_mb(plan))
         ) as machine,
+        pinned_to_one_cpu(machine.pid),
     ):
         there.close()
         here.setblocking(False)

@@ -2,7 +2,7 @@
 
 The tools are run with an argument vector and a time limit, never through a shell, and receive only the
 environment defined here. Starting a process is expensive in virtual time, so consecutive iproute2 commands
-run as one batch, and kernel settings are written directly.
+or iptables rules run as one batch, and kernel settings are written directly.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
-from _mcast.config.linux_commands import LinuxCommand, find_virtual_time_need, sysctl_path
+from _mcast.config.linux_commands import MAX_LINE_BYTES, LinuxCommand, find_virtual_time_need, sysctl_path
 from _mcast.config.ovs_commands import VSCTL
 from _mcast.engine.common.guest import is_guest_kernel
 from _mcast.errors import LabError
@@ -26,7 +26,10 @@ from ..linux.tools import PATH
 LIMIT_S = 10.0
 """The time limit, in seconds, for one process. A command normally takes a few milliseconds."""
 _BATCH_TOOLS = ("ip", "bridge", "tc")
-_BATCH_WORD = re.compile(r"[\w.:/@%,=+-]+")
+_RULE_TOOLS = ("iptables", "ip6tables")
+_RULE_OPTION = re.compile(r"-[46tw]|--(?:ipv|ta|wa)")
+"""Matches the start of an option that a restore tool ignores, or accepts only on its own command line."""
+_BATCH_WORD = re.compile(r"[\w.:/@%,=+-]+|!")
 """Matches an argument that needs no quoting in a batch file."""
 _BATCH_FAILURE = re.compile(r"^Command failed -:(\d+)\n?", re.MULTILINE)
 
@@ -60,7 +63,9 @@ def run_commands(commands: Sequence[LinuxCommand], run_vsctl: RunVsctl | None = 
     """
     results: list[CommandResult] = []
     for prefix, group in groupby(commands, key=_batch_prefix):
-        if prefix:
+        if prefix and prefix[0] in _RULE_TOOLS:
+            results += _append_rules(prefix[0], list(group))
+        elif prefix:
             results += _run_batch(prefix, [command.argv[len(prefix) :] for command in group])
         else:
             results += (_run_single(command, run_vsctl) for command in group)
@@ -70,11 +75,28 @@ def run_commands(commands: Sequence[LinuxCommand], run_vsctl: RunVsctl | None = 
 def _batch_prefix(command: LinuxCommand) -> tuple[str, ...]:
     """Return the tool and its address family option, or an empty tuple if the command cannot be batched."""
     argv = command.argv
+    if argv[0] in _RULE_TOOLS:
+        return argv[:1] if _is_plain_rule(argv) else ()
     length = 2 if argv[1:2] in {("-4",), ("-6",)} else 1
     is_plain = (
         len(argv) > length and not argv[length].startswith("-") and all(map(_BATCH_WORD.fullmatch, argv))
     )
     return argv[:length] if argv[0] in _BATCH_TOOLS and is_plain else ()
+
+
+def _is_plain_rule(argv: tuple[str, ...]) -> bool:
+    """Return whether a command appends a rule to the filter table, and means the same in a rule file."""
+    if argv[1:2] != ("-A",) or len(" ".join(argv).encode()) > MAX_LINE_BYTES:
+        return False
+    return all(_BATCH_WORD.fullmatch(word) and not _RULE_OPTION.match(word) for word in argv)
+
+
+def _append_rules(tool: str, commands: Sequence[LinuxCommand]) -> list[CommandResult]:
+    """Append rules in one transaction. If that fails, it changes nothing, and each rule runs on its own."""
+    script = "\n".join(("*filter", *(" ".join(command.argv[1:]) for command in commands), "COMMIT\n"))
+    if not _execute(LinuxCommand((f"{tool}-restore", "--noflush"), script)).returncode:
+        return [CommandResult()] * len(commands)
+    return [run_program(command) for command in commands]
 
 
 def _run_batch(prefix: tuple[str, ...], lines: Sequence[tuple[str, ...]]) -> Iterator[CommandResult]:
