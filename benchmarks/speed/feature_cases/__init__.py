@@ -1,0 +1,1 @@
+"""The inputs of the benchmark of all features, and the commands that time them."""
