@@ -29,7 +29,9 @@ from itertools import islice
 from pathlib import Path
 
 from _mcast.secrets import HIDDEN
-from _mcast_site.emit.differences import settings_differ, supports, verify_commands, write_change
+from _mcast_site.emit.differences.verification import verify_commands
+from _mcast_site.emit.differences.versions import supports
+from _mcast_site.emit.differences.writer import settings_differ, write_change
 from _mcast_site.ingest.configs.read import Configuration, detect_platform, read
 
 OUTCOMES = ("commands", "with manual lines", "withheld", "wrong")

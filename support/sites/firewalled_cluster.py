@@ -1,6 +1,6 @@
 """The pasted output of a cluster whose nodes have firewalls."""
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import ClusterLink
 from _mcast_site.ingest.outputs.read import read
 

@@ -10,7 +10,8 @@ from _mcast.text import join_names
 from ..changes.change_check.config_version import VERSION_SETTING
 from ..changes.change_check.inputs.written_fix import with_commit
 from ..diagnosis.cause_types import Cause
-from ..emit.differences import apply_commands, parse_text
+from ..emit.differences.verification import apply_commands
+from ..emit.differences.versions import parse_text
 from ..ingest.configs.read import Configuration
 from ..ingest.draft.progress import named_switches
 from ..ingest.load import Site

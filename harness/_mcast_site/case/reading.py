@@ -11,8 +11,9 @@ from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
 from _mcast.errors import ExitCode
 from _mcast.terminal import replace_unprintable
 from _mcast.verdict import decide
-from ..diagnosis import Cause, diagnose, verdict
 from ..diagnosis.assessment import Assessment, NextStep, assess
+from ..diagnosis.cause_types import Cause
+from ..diagnosis.diagnose import diagnose, verdict
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.formatting import cause_data, fact_data
 from ..diagnosis.incidents.current_state import latest_status

@@ -4,9 +4,3 @@ Facts are probe measurements or data extracted by parsers. ``diagnose`` scores t
 using ``RULES``, and ``conclusion`` formats the closing lines of a probe tool's output. This package has no
 side effects and uses only the standard library.
 """
-
-from .causes import Cause, CauseEvidence
-from .conclusion import conclusion
-from .diagnose import diagnose, verdict
-
-__all__ = ["Cause", "CauseEvidence", "conclusion", "diagnose", "verdict"]

@@ -6,7 +6,7 @@ cause, define it in the module for its topic and list it here.
 
 from __future__ import annotations
 
-from .cause_types import Cause, CauseEvidence, KnownCause
+from .cause_types import KnownCause
 from .topics import simulation
 from .topics.corosync import configuration_causes as configuration
 from .topics.corosync import membership_causes as membership
@@ -19,16 +19,6 @@ from .topics.multicast import querier_causes as queriers
 from .topics.pacemaker import causes as pacemaker
 from .topics.ports import causes as ports
 from .topics.vrrp import causes as vrrp
-
-__all__ = [
-    "CAUSES_BY_KEY",
-    "DEFINITIONS",
-    "KNOWN_CAUSES",
-    "MODELLED_CAUSES",
-    "Cause",
-    "CauseEvidence",
-    "KnownCause",
-]
 
 DEFINITIONS = (
     queriers.SNOOPING_WITHOUT_QUERIER,

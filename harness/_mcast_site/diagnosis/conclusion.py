@@ -12,7 +12,7 @@ from _mcast.net.protocols.probes.cast import AnswerCast
 from ..facts import Fact, NothingHeard, PeerSilent, ProbeFigures
 from ..facts.names import join_names
 from ..facts.patterns import LossShape
-from .causes import Cause
+from .cause_types import Cause
 from .diagnose import certainty, diagnose, first_finding
 from .fact_index import FactIndex, ProbePair
 from .topics.multicast.delivery_findings import describe_slow_multicast

@@ -10,7 +10,8 @@ from ..facts.gaps import Gap, GapKind
 from ..facts.names import MAX_NAMES, join_names
 from .advice import with_fitting_remedy, with_missing_commands
 from .assessment import Assessment, assess
-from .causes import DEFINITIONS, Cause, CauseEvidence
+from .cause_types import Cause, CauseEvidence
+from .causes import DEFINITIONS
 from .fact_index import FactIndex
 from .findings import RuleFinding
 from .persistence import find_outlasting_failure

@@ -8,7 +8,7 @@ from datetime import datetime
 from enum import Enum
 
 from ..facts import Fact, Place
-from .causes import Cause, CauseEvidence
+from .cause_types import Cause, CauseEvidence
 
 
 def fact_data(fact: Fact) -> dict[str, object]:

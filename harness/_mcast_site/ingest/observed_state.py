@@ -6,9 +6,9 @@ from collections.abc import Collection, Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.terminal import replace_unprintable
-from ..diagnosis import diagnose
 from ..diagnosis.cause_types import Level
 from ..diagnosis.causes import MODELLED_CAUSES
+from ..diagnosis.diagnose import diagnose
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.removals import without_removed
 from ..diagnosis.review.summary import review

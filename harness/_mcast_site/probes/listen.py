@@ -29,7 +29,8 @@ from _mcast.net.protocols.listening.summary import ListenerSummary
 from _mcast.net.sockets.interfaces import LocalInterface, interfaces
 from _mcast.net.sockets.platform import require_linux
 from _mcast.net.wire.membership import Address
-from ..diagnosis import Cause, diagnose
+from ..diagnosis.cause_types import Cause
+from ..diagnosis.diagnose import diagnose
 from ..diagnosis.listener_facts import facts_from_summary
 from .listening import CaptureFile, ListenOptions, LiveInterface, Source
 

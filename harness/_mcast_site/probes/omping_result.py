@@ -11,7 +11,7 @@ from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
 from _mcast.net.protocols.probes.program import AnswerReceived, Event, PeerStatistics, RequestSent
 from _mcast.net.wire.membership import Address
-from ..diagnosis import conclusion
+from ..diagnosis.conclusion import conclusion
 from ..diagnosis.tally import SequenceTracker
 from ..facts import PeerSilent, ProbeFigures
 from .json_statistics import as_json

@@ -13,8 +13,8 @@ from _mcast.config.linux_commands import LinuxCommand
 from _mcast.engine.netns.hosts.commands import find_tool
 from _mcast.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
 from _mcast.engine.netns.workloads.paths import Path
-from .kernel_state.documents import drop_rejected
 from .kernel_state.model import DeviceChange, HostChange, HostState, RestoreStep
+from .kernel_state.rule_sets import drop_rejected
 from .side_effects import lookups, other_paths, side_effects
 from .site_replica import SiteReplica
 

@@ -16,8 +16,9 @@ from _mcast.engine.netns.linux.namespaces import create_namespace, inside
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast_site.ingest.bundles import Member
-from _mcast_site.replica.kernel_state.documents import document_suspects, drop_rejected, read_documents
+from _mcast_site.replica.kernel_state.documents import document_suspects, read_documents
 from _mcast_site.replica.kernel_state.model import RecordedInterface
+from _mcast_site.replica.kernel_state.rule_sets import drop_rejected
 
 TOOLS = ("ip", "nft", "iptables-nft", "ebtables-nft")
 pytestmark = [

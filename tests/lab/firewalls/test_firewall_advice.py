@@ -10,7 +10,7 @@ import pytest
 from _mcast.engine.netns.linux.namespaces import inside
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.net.protocols.firewall.packet import Direction, Packet
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.ingest.outputs.read import read
 from tests.lab.firewall_stage import OWN, firewall_stage
 

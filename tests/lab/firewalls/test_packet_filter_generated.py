@@ -16,7 +16,8 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.topics.firewall.flows import HostFlow, Purpose
 from _mcast_site.diagnosis.topics.firewall.host_firewall import host_firewalls
 from _mcast_site.ingest.load import load_site
-from _mcast_site.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
+from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
+from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from _mcast_site.ingest.outputs.read import read
 from tests.lab.firewall_stage import OWN, firewall_stage
 from tests.lab.firewalls.rule_comparison import MARKERS, PACKETS, differences, in_chain

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import struct
-import sys
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -16,6 +15,7 @@ from _mcast.cli import execute
 from _mcast.errors import ExitCode
 from _mcast.reporting.text.colour import Painter
 from _mcast_site.case.presentation.text import case_lines
+from _mcast_site.diagnosis import diagnose as engine
 from _mcast_site.diagnosis.rule_types import define
 from _mcast_site.diagnosis.topics.simulation import predicted
 from tests.model.diagnosis.case_files import NODES, WHOLE, corosync_conf, quorumtool, switch, write_archive
@@ -181,7 +181,6 @@ def test_an_interface_that_was_down_is_replayed_and_not_called_a_reproduction(tm
 
 
 def test_the_model_supplies_a_cause_that_no_rule_finds(shut_port, monkeypatch):
-    engine = sys.modules["_mcast_site.diagnosis.diagnose"]
     model_only = [define(known.kind, *predicted(known.kind.key)) for known in engine.DEFINITIONS]
     monkeypatch.setattr(engine, "DEFINITIONS", model_only)
     (cause,) = mcast.diagnose_case(shut_port).report.causes

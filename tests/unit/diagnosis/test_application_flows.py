@@ -5,7 +5,7 @@ import json
 import pytest
 
 from _mcast.errors import ArgumentError
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.formatting import cause_data
 from _mcast_site.diagnosis.review.summary import review

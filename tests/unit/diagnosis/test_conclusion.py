@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from _mcast_site.diagnosis import conclusion
+from _mcast_site.diagnosis.conclusion import conclusion
 from _mcast_site.diagnosis.tally import MAX_RUNS, SequenceTracker
 from _mcast_site.facts import NothingHeard, PeerSilent
 from tests.unit.diagnosis.figures import pair

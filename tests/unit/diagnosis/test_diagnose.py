@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast_site.diagnosis import diagnose, verdict
 from _mcast_site.diagnosis.causes import CAUSES_BY_KEY, DEFINITIONS, KNOWN_CAUSES
+from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.diagnosis.topics.multicast.probe_findings import is_link_local_alias
 from _mcast_site.facts import (

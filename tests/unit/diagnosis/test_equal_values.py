@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.facts import ClusterSeen
 from _mcast_site.facts.canonical import canonical_address

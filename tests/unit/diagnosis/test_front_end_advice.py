@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, PORT, QDEVICE, cluster, on_n1, ufw, zone
 

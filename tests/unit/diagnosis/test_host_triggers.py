@@ -5,7 +5,7 @@ from io import BytesIO
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.coinciding import find_coinciding_lines
 from _mcast_site.diagnosis.incidents.triggers import find_triggers

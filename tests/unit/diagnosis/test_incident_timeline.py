@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.types import Scope
 from _mcast_site.diagnosis.review.summary import review

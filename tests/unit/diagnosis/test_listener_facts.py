@@ -6,7 +6,7 @@ from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.listening.listener import Listener
 from _mcast.net.wire import ethernet, ipv4
 from _mcast.net.wire.membership import Query
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.listener_facts import facts_from_summary
 from _mcast_site.facts import Family, GroupFlooded, NoQuerier, QuerierSeen
 

@@ -8,7 +8,7 @@ from io import BytesIO
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.facts import HostAddress
 from _mcast_site.facts.hosts import Interface

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.ingest.outputs.read import read
 
 DROP = "[81.1] [UFW BLOCK] IN=eth0 OUT= SRC=10.0.0.9 DST=10.0.0.5 LEN=99 PROTO=UDP SPT=1900 DPT=40001\n"

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
-from _mcast_site.diagnosis.causes import KNOWN_CAUSES, Cause
+from _mcast_site.diagnosis.cause_types import Cause
+from _mcast_site.diagnosis.causes import KNOWN_CAUSES
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts import (
     Fact,

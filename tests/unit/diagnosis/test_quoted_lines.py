@@ -3,7 +3,7 @@
 import pytest
 
 from _mcast.secrets import redact_journal
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.coinciding import find_coinciding_lines
 from _mcast_site.diagnosis.topics.pacemaker.resource_findings import states_reason

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from _mcast_site import facts as f
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import hosts as h
 from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, NODES, PORT, cluster, on_n1

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from _mcast_site import facts as f
-from _mcast_site.diagnosis import conclusion, diagnose
+from _mcast_site.diagnosis.conclusion import conclusion
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.review.health import shows_health
 from _mcast_site.diagnosis.review.summary import review

@@ -5,10 +5,11 @@ from dataclasses import replace
 import pytest
 
 from _mcast_site import facts as f
-from _mcast_site.diagnosis import diagnose, risks
+from _mcast_site.diagnosis import risks
 from _mcast_site.diagnosis.advice import with_fitting_remedy, with_missing_commands
 from _mcast_site.diagnosis.cause_types import Cause, Provided
 from _mcast_site.diagnosis.causes import CAUSES_BY_KEY
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts import hosts as h
 from _mcast_site.facts.logs import NodeLog

@@ -6,7 +6,7 @@ from functools import cache
 import pytest
 
 from _mcast_site.case.recommendation import port_steps
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.switch_triggers import find_switch_triggers, log_offset, switch_views
 from _mcast_site.diagnosis.review.summary import review

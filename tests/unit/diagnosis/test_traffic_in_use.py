@@ -2,8 +2,8 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose, verdict
 from _mcast_site.diagnosis.assessment import assess
+from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.formatting import fact_data
 from _mcast_site.diagnosis.review.summary import review

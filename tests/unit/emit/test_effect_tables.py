@@ -9,7 +9,8 @@ import pytest
 from _mcast_site.changes.change_check.line_diff import changed_settings
 from _mcast_site.changes.change_check.switches.change import is_setting
 from _mcast_site.emit import data
-from _mcast_site.emit.differences import cisco_blocks, routeros_items, write_change
+from _mcast_site.emit.differences import cisco_blocks, routeros_items
+from _mcast_site.emit.differences.writer import write_change
 from _mcast_site.emit.effects import EffectTable
 from _mcast_site.emit.model import ChangeKind
 from _mcast_site.ingest.configs.base.classify import rule_for

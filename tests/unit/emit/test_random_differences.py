@@ -2,13 +2,9 @@
 
 import pytest
 
-from _mcast_site.emit.differences import (
-    intermediate_configurations,
-    list_checks,
-    settings_differ,
-    verify_commands,
-    write_change,
-)
+from _mcast_site.emit.differences.checks import list_checks
+from _mcast_site.emit.differences.verification import intermediate_configurations, verify_commands
+from _mcast_site.emit.differences.writer import settings_differ, write_change
 from _mcast_site.ingest.configs.read import read
 from _mcast_site.ingest.site_network.switches import SiteSwitch
 from _mcast_site.model.port_index import member_vlans

@@ -10,7 +10,9 @@ from _mcast.net.protocols.firewall.packet import ICMP, TCP, UDP, ConntrackState,
 from _mcast.scenario.sections.firewall import Firewall
 from _mcast_site.emit.hosts import _of_firewall
 from _mcast_site.ingest.load import load_site
-from _mcast_site.ingest.node_firewalls import SiteFirewalls, compile_node_firewall, removal_commands
+from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
+from _mcast_site.ingest.node_firewalls.firewall import removal_commands
+from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from tests.unit.ingest.cluster_files import CLUSTER
 
 PROFILE = "[connection]\nid=eno1\ntype=ethernet\n{}[ipv4]\nmethod=manual\naddress1=10.1.0.1/24\n"

@@ -7,7 +7,8 @@ import pytest
 
 from _mcast.net.protocols.firewall.packet import ICMP, Direction, Packet
 from _mcast_site.ingest.load import load_site
-from _mcast_site.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
+from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
+from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from tests.recordings import extract
 
 ADDRESSES = {"vmbr0": "192.168.40.12", "eno2": "10.10.10.2", "eno3": "10.10.20.2"}

@@ -7,8 +7,14 @@ import pytest
 from _mcast.scenario.cluster_config.corosync_safety import unsafe_lines
 from _mcast.secrets import redact_rules
 from _mcast_site.ingest.bundles import Member
-from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED
-from _mcast_site.replica.kernel_state.documents import document_suspects, read_documents, share_unknown_keys
+from _mcast_site.replica.kernel_state.daemon_files import (
+    AUTHKEY,
+    COROSYNC,
+    HOSTS,
+    KEEPALIVED,
+    share_unknown_keys,
+)
+from _mcast_site.replica.kernel_state.documents import document_suspects, read_documents
 from support.sites.recorded_documents import NFT, NODE, SAVE, corosync, nft
 
 

@@ -20,15 +20,6 @@ from .phrases import format_length, format_rounded_time
 from .proxmox import ProxmoxNode
 from .resets import observed_fencing
 
-__all__ = [
-    "ClusterAssessment",
-    "assess_cluster",
-    "describe_conflict",
-    "describe_pause",
-    "format_length",
-    "severity",
-]
-
 _RACE_S = 5.0
 """The head start that a node needs to be certain of winning a fencing race, even with a slow fence device."""
 _QUORUM_DELAY_S = 5.0

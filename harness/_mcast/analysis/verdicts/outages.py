@@ -14,17 +14,11 @@ from . import phrases
 from .availability import Availability
 from .clusters import describe_power_steps, evaluate_cluster, expected_cluster, is_dropped, with_failing_path
 from .delivery import LOST
-from .fencing import (
-    ClusterAssessment,
-    assess_cluster,
-    describe_conflict,
-    describe_pause,
-    format_length,
-    severity,
-)
+from .fencing import ClusterAssessment, assess_cluster, describe_conflict, describe_pause, severity
 from .finding import Finding
 from .model import FencingState, NodeFencing, Status
 from .pairs import Pair, Violation
+from .phrases import format_length
 from .redundancy import (
     describe_down_links,
     down_links,

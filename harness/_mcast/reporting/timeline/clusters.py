@@ -10,10 +10,10 @@ from _mcast.analysis.explanation import Explanation, explain
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import ClusterLink
 from _mcast.analysis.verdicts.availability import SETTLING_S, Availability, Pause
-from _mcast.analysis.verdicts.fencing import ClusterAssessment, assess_cluster, format_length
+from _mcast.analysis.verdicts.fencing import ClusterAssessment, assess_cluster
 from _mcast.analysis.verdicts.judge import judge_history
 from _mcast.analysis.verdicts.model import Status, Verdict
-from _mcast.analysis.verdicts.phrases import elapsed
+from _mcast.analysis.verdicts.phrases import elapsed, format_length
 from _mcast.plan.types.expected import Origin
 from _mcast.plan.types.model import Cast, ExpectCluster
 from _mcast.plan.workloads.corosync import PlanCorosync

@@ -10,9 +10,9 @@ from _mcast.assumptions import Assumption
 from _mcast.errors import HarnessError, HostError
 from _mcast.terminal import replace_unprintable
 from _mcast.testing.trial import OnProgress
-from _mcast_site.diagnosis import verdict
 from _mcast_site.diagnosis.assessment import assess
 from _mcast_site.diagnosis.cause_types import Cause, Level
+from _mcast_site.diagnosis.diagnose import verdict
 from _mcast_site.diagnosis.topics.hosts.configured_state import missing_adapters
 from _mcast_site.diagnosis.topics.multicast.delivery_findings import find_cluster_loss_before_expiry
 from _mcast_site.facts.names import join_names

@@ -10,7 +10,7 @@ from _mcast.net.protocols.firewall.packet import Direction, Packet
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.devices import FirewallCommand
 from _mcast.plan.types.filtering import query_packet, report_packet
-from _mcast_site.ingest.node_firewalls import Decision, NodeFirewall
+from _mcast_site.ingest.node_firewalls.firewall import Decision, NodeFirewall
 from _mcast_site.ingest.site_network.hosts import Host, OwnAddress
 
 _LINK_LOCAL = IPv6Address("fe80::1")

@@ -16,7 +16,9 @@ from _mcast_site.ingest.draft.fault_conditions import with_switch_conditions
 from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, with_flooding, with_measured_entries
 from _mcast_site.ingest.draft.nodes import node_name
 from _mcast_site.ingest.ha_status import HaStatus
-from _mcast_site.ingest.node_firewalls import FirewallFiles, NodeFirewall, compile_node_firewall
+from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
+from _mcast_site.ingest.node_firewalls.files import FirewallFiles
+from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall
 from _mcast_site.ingest.site_network.builder import SiteLayout
 from _mcast_site.ingest.site_network.hosts import Host, PhysicalUplink
 from _mcast_site.ingest.site_network.switches import SiteSwitch

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from _mcast.config.link_rules import Segment
 from _mcast.net.protocols.firewall.packet import LOOPBACK, TCP, UDP, ConntrackState, Direction, Packet
 from _mcast.net.wire.membership import Address
-from _mcast_site.ingest.node_firewalls import NodeFirewall
+from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall
 from _mcast_site.ingest.site_network.hosts import Bundling, Exit, Host
 from _mcast_site.ingest.site_network.wiring import Card
 from _mcast_site.model.hosts import TUNNELS

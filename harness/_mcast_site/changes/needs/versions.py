@@ -20,7 +20,8 @@ from _mcast_site.ingest.ha_status import HaStatus, read_ha_status
 from _mcast_site.ingest.host_files import find_host_files, is_suse, recorded_ipv6_sysctls
 from _mcast_site.ingest.host_systems import guess_policy, is_proxmox, lacks
 from _mcast_site.ingest.load import Site
-from _mcast_site.ingest.node_firewalls import FirewallFiles, SiteFirewalls
+from _mcast_site.ingest.node_firewalls.files import FirewallFiles
+from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from _mcast_site.ingest.site_network.assumptions import guessed_links, guessed_ports
 from _mcast_site.ingest.site_network.hosts import Host
 from _mcast_site.ingest.site_network.inactive_interfaces import inactive_interfaces

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from _mcast.net.protocols.firewall.packet import TCP, ConntrackState, Direction, Packet
 from _mcast_site.ingest.load import Site
-from _mcast_site.ingest.node_firewalls import SiteFirewalls
+from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from _mcast_site.model.changes import HostCommands
 from _mcast_site.model.openings import Opening, proxmox_file_rule
 from ..needs.assessment import Assessment

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from _mcast.errors import ExitCode, HarnessError
 from _mcast.output import FolderFile, check_output_folder, write_output_folder
-from _mcast_site.emit.differences import apply_commands
+from _mcast_site.emit.differences.verification import apply_commands
 from _mcast_site.ingest.bundles import Member
 from _mcast_site.ingest.bundles.service_files import all_files
 from _mcast_site.ingest.draft.progress import named_switches

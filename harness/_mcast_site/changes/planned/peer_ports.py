@@ -10,7 +10,8 @@ from collections.abc import Iterator, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from _mcast_site.emit.differences import parse_text, supports, write_change
+from _mcast_site.emit.differences.versions import parse_text, supports
+from _mcast_site.emit.differences.writer import write_change
 from _mcast_site.ingest.configs.read import Configuration
 from _mcast_site.model.changes import CommandStatus, SwitchCommands
 from _mcast_site.model.devices import Port

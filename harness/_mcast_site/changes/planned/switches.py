@@ -14,7 +14,9 @@ from _mcast.scenario.profiles import load
 from _mcast.scenario.sections.switches import Switch
 from _mcast_site.emit.changes import profile_defaults
 from _mcast_site.emit.comparison import ALLOWED, changed_values, comparable_settings
-from _mcast_site.emit.differences import apply_commands, parse_text, supports, verify_commands, write_change
+from _mcast_site.emit.differences.verification import apply_commands, verify_commands
+from _mcast_site.emit.differences.versions import parse_text, supports
+from _mcast_site.emit.differences.writer import write_change
 from _mcast_site.emit.ios_releases import has_unified_mtu
 from _mcast_site.emit.substitution import is_safe_name
 from _mcast_site.emit.text_edits import access_list_edits, text_edits, with_appended_commands

@@ -21,7 +21,7 @@ from _mcast.reporting.text.colour import Painter
 from _mcast.terminal import fit_terminal, terminal_width, wrap, wrap_lines
 from _mcast.text import abbreviate
 from _mcast_site.case.reading import Reading, apply_rules, qualify_excerpt
-from _mcast_site.diagnosis import Cause, CauseEvidence
+from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence
 from _mcast_site.diagnosis.formatting import format_locations
 from _mcast_site.facts import Members
 from _mcast_site.ingest.bundles import Snapshot

@@ -25,7 +25,7 @@ from _mcast_site.facts.hosts import (
 )
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.traffic import COROSYNC_PORT
-from ..causes import Cause
+from ..cause_types import Cause
 from ..fact_index import FactIndex
 from ..ranking import cited_facts
 from ..topics.hosts.host_paths import cluster_paths

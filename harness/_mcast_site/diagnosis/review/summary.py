@@ -18,7 +18,7 @@ from _mcast_site.facts.hosts import CAPACITY_SETTINGS, Interface, QuorumDevice
 from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.patterns import MEMBERSHIP_S
-from ..causes import Cause
+from ..cause_types import Cause
 from ..fact_index import FactIndex
 from ..incidents.context import find_activities
 from ..ranking import cited_facts

@@ -6,13 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from _mcast_site.ingest.bundles import Member
-from .daemon_files import read_daemon_files, share_unknown_keys
+from .daemon_files import read_daemon_files
 from .file_suspects import file_suspects
 from .model import HostState, Suspect
-from .rule_sets import drop_rejected, read_rule_sets
+from .rule_sets import read_rule_sets
 from .rule_suspects import rule_suspects
-
-__all__ = ["document_suspects", "drop_rejected", "read_documents", "share_unknown_keys"]
 
 
 def read_documents(host: str, members: Sequence[Member]) -> HostState:

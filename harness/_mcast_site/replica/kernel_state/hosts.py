@@ -13,8 +13,8 @@ from _mcast_site.ingest.bundles.model import Inputs, Member, Snapshot
 from ..lasting.completion import with_lasting_changes
 from ..lasting.nodes import RecordedNode
 from .comparison import HostNetworkState, PeerComparison
-from .daemon_files import without_device
-from .documents import document_suspects, read_documents, share_unknown_keys
+from .daemon_files import share_unknown_keys, without_device
+from .documents import document_suspects, read_documents
 from .entries import read_entries
 from .guests import HostListings, find_guests
 from .link_listing import ListedLink, read_links

@@ -18,7 +18,8 @@ from _mcast_site.changes.needs.catalogue import QUORUM_DEVICE
 from _mcast_site.changes.needs.delivery import Health
 from _mcast_site.changes.needs.predicted_health import early_nodes, forms_ring, possibly_excluded
 from _mcast_site.changes.needs.state import SiteState, link_addresses, parse_address
-from _mcast_site.ingest.node_firewalls import NodeFirewall, compile_node_firewall, removal_commands
+from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
+from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall, removal_commands
 from _mcast_site.ingest.site_network.wiring import Card
 from _mcast_site.replica.cluster_scenario import HEAVY_LOAD
 from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key

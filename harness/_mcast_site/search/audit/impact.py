@@ -13,8 +13,9 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import ClusterLink, Record
 from _mcast.analysis.verdicts import phrases
 from _mcast.analysis.verdicts.availability import SETTLING_S, Availability, Pause, Period, clipped, gaps
-from _mcast.analysis.verdicts.fencing import assess_cluster, format_length
+from _mcast.analysis.verdicts.fencing import assess_cluster
 from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.analysis.verdicts.phrases import format_length
 from _mcast.analysis.verdicts.redundancy import DownLink, describe_down_links
 from _mcast.assumptions import Assumption
 from _mcast.engine.runner.cached_assumptions import cacheable_assumptions

@@ -11,9 +11,10 @@ from dataclasses import dataclass, field, replace
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.availability import Availability
-from _mcast.analysis.verdicts.fencing import assess_cluster, format_length
+from _mcast.analysis.verdicts.fencing import assess_cluster
 from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.outages import STALL_S
+from _mcast.analysis.verdicts.phrases import format_length
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.predict import Prediction
 from _mcast.plan.types.model import ExpectCluster, Plan

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import Snooping
 from _mcast_site.ingest.outputs.read import read
 

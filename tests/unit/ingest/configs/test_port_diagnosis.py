@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.formatting import fact_data
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.ingest.configs.base import transcribed

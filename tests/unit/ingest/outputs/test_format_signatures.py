@@ -4,7 +4,7 @@ import textwrap
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import Members, RouterPorts, Snooping
 from _mcast_site.ingest.outputs.read import read
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.ingest.outputs.read import read
 

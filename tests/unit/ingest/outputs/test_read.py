@@ -8,7 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast_site.diagnosis import conclusion, diagnose
+from _mcast_site.diagnosis.conclusion import conclusion
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import (
     Family,
     Filtered,

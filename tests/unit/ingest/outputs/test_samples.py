@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.facts import HostAddress, NoQuerier, RouterPorts
 from _mcast_site.ingest.outputs.read import read
 

@@ -3,7 +3,7 @@
 import pytest
 
 from _mcast_site.changes.change_check.gate import ChangeCheck
-from _mcast_site.emit.differences import verify_commands
+from _mcast_site.emit.differences.verification import verify_commands
 from _mcast_site.ingest.configs.read import read
 from _mcast_site.rollouts.procedures.instructions.model import CommandKind
 from _mcast_site.rollouts.procedures.instructions.switches import save_commands

@@ -15,7 +15,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from _mcast.output import MANIFEST
-from _mcast_site.emit.differences import apply_commands, supports
+from _mcast_site.emit.differences.verification import apply_commands
+from _mcast_site.emit.differences.versions import supports
 from _mcast_site.ingest.bundles import InputFileError, Member, Snapshot
 from _mcast_site.ingest.bundles.catalogue import is_debris
 from _mcast_site.ingest.bundles.content import from_disk

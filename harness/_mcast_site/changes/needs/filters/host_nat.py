@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from _mcast.net.protocols.firewall.packet import UDP, Direction
 from _mcast.net.wire.membership import Address
-from _mcast_site.ingest.node_firewalls import NodeFirewall
+from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall
 from _mcast_site.ingest.site_network.hosts import Host, NextHop
 from ..delivery import Connection, ConnectionOutcome, Health
 from ..packets import describe_packet, first_packet

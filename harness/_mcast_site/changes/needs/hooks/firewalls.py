@@ -14,7 +14,7 @@ from _mcast.net.protocols.firewall.packet import Direction, OwnAddress, Packet
 from _mcast.net.protocols.firewall.rules import TooManyRulesError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.plan.types.devices import FirewallCommand
-from _mcast_site.ingest.node_firewalls import NodeFirewall
+from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall
 from _mcast_site.ingest.site_network.hosts import Host
 from _mcast_site.model.host_files import StartupCommand
 from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb

@@ -18,7 +18,7 @@ from _mcast_site.ingest.configs.linux.firewalld_files import ConfigFile, Invalid
 from _mcast_site.ingest.edited_archives import saves_live_rules
 from _mcast_site.ingest.included_rules import INCLUDED_FILE
 from _mcast_site.ingest.live_commands import LIVE_FIREWALL
-from _mcast_site.ingest.node_firewalls import FirewallFiles
+from _mcast_site.ingest.node_firewalls.files import FirewallFiles
 from _mcast_site.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
 from _mcast_site.model.firewall import Table
 from _mcast_site.model.host_files import HostFile

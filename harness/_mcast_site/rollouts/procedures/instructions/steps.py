@@ -10,15 +10,12 @@ from itertools import groupby
 from _mcast_site.changes.needs.state import SiteState
 from ..ordering.assessments import assessment_of
 from ..ordering.steps import Operation, StepAction, StepTransition, perform
-from .cluster import (
-    cluster_instructions,
-    health_blocks,
-    health_checks,
-    with_firewall_stopped,
-    with_write_waits,
-)
+from .cluster.checks import health_blocks, health_checks
+from .cluster.firewall_service import with_firewall_stopped
 from .cluster.guests import uplink_notes
 from .cluster.recovery import recovery_blocks
+from .cluster.shared_file import with_write_waits
+from .cluster.writer import cluster_instructions
 from .console import with_console_notes
 from .duplicates import duplicate_instructions
 from .firewalls import firewall_instructions

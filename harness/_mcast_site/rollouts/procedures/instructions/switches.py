@@ -8,14 +8,12 @@ from dataclasses import replace
 from _mcast.text import join_names
 from _mcast_site.changes.needs.state import SiteState
 from _mcast_site.emit import data
-from _mcast_site.emit.differences import (
-    ALL_LINKS,
-    Check,
-    Script,
+from _mcast_site.emit.differences.checks import Check, list_checks
+from _mcast_site.emit.differences.model import ALL_LINKS, Script
+from _mcast_site.emit.differences.versions import supports
+from _mcast_site.emit.differences.writer import (
     confirmation,
-    list_checks,
     made_tentative,
-    supports,
     tentative_closing,
     tentative_minutes,
     write_change,

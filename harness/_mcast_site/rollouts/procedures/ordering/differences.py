@@ -9,7 +9,8 @@ from _mcast.config.cluster import ClusterConfig
 from _mcast.scenario.cluster_config.editing import file_text
 from _mcast_site.changes.change_check.line_diff import changed_settings
 from _mcast_site.changes.needs.state import SiteState
-from _mcast_site.emit.differences import settings_differ, supports
+from _mcast_site.emit.differences.versions import supports
+from _mcast_site.emit.differences.writer import settings_differ
 from _mcast_site.ingest.site_network.hosts import Host
 from _mcast_site.ingest.site_network.switches import SiteSwitch
 from _mcast_site.model.devices import Port, vlan_subject

@@ -16,12 +16,9 @@ from _mcast_site.changes.needs.assessment import Assessment
 from _mcast_site.changes.needs.catalogue import QUORUM
 from _mcast_site.changes.needs.delivery import Health
 from _mcast_site.changes.needs.state import SiteState
-from _mcast_site.emit.differences import (
-    Script,
-    alternative_scripts,
-    intermediate_configurations,
-    write_change,
-)
+from _mcast_site.emit.differences.model import Script
+from _mcast_site.emit.differences.verification import intermediate_configurations
+from _mcast_site.emit.differences.writer import alternative_scripts, write_change
 from _mcast_site.ingest.site_network.switches import SiteSwitch
 from .assessments import assessment_of
 from .safety import Harm

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.topics.firewall.firewalls import drops_cluster_traffic
 from _mcast_site.facts import ClusterSeen, Family, Filtered, HostFilter

@@ -4,7 +4,7 @@ import pytest
 
 from _mcast_site.changes.change_check.hosts.firewall_lines import firewall_findings
 from _mcast_site.changes.change_check.losses import ConnectivityLoss
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import Filtered, HostFilter
 from _mcast_site.facts.firewall import FirewallRules
 from _mcast_site.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose, verdict
+from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.facts import Family, GroupArrived, GroupJoined, NoQuerier, QuerierSeen, Totem, TotemLogged
 from _mcast_site.ingest.outputs.read import read
 

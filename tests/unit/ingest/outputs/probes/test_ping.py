@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast_site.diagnosis import diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.ingest.outputs.read import read
 
 PING = """n1 $ ping -M do -s {data} -c 3 n2
