@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
 from ipaddress import ip_address
@@ -185,12 +185,17 @@ class SiteState:
     @property
     def idle_nodes(self) -> frozenset[str]:
         """The nodes without an armed watchdog. There are none once a node has left, because guests move."""
-        state = self
-        while state.previous is not None:
-            state = state.previous
-            if not state.members.issubset(state.running) or not state.is_armed:
+        for state in self.history():
+            if not state.members.issubset(state.running) or (state is not self and not state.is_armed):
                 return frozenset()
-        return self.setting.ha_status.idle_nodes if self.members.issubset(self.running) else frozenset()
+        return self.setting.ha_status.idle_nodes
+
+    def history(self) -> Iterator[SiteState]:
+        """Yield this state, and then each earlier state back to the start of the rollout."""
+        state: SiteState | None = self
+        while state is not None:
+            yield state
+            state = state.previous
 
     def resolved_file(self, node: str) -> ClusterConfig:
         """Return a node's corosync.conf, with the ring names resolved by the node's own /etc/hosts."""
@@ -222,10 +227,7 @@ class SiteState:
 
     def last_running(self, node: str) -> ClusterConfig | None:
         """Return the configuration with which corosync runs or last ran on a node, or None."""
-        state: SiteState | None = self
-        while state is not None and node not in state.running:
-            state = state.previous
-        return state.running[node] if state else None
+        return next((state.running[node] for state in self.history() if node in state.running), None)
 
     @cached_property
     def powered_hosts(self) -> dict[str, Host]:

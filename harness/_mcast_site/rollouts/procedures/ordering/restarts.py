@@ -101,9 +101,7 @@ def usual_tool(path: str) -> NetworkTool | None:
 def decide_restarts(old: Host, new: Host, state: SiteState) -> Restarts:
     """Return the way in which a host of a site gets from one version to another."""
     # A new corosync.conf does not upgrade the hosts, so the start of the rollout shows their release.
-    start = state
-    while start.previous is not None:
-        start = start.previous
+    *_, start = state.history()
     is_cman = start.config.program is Program.CMAN
     major_version = _CMAN_VERSION if is_cman else start.config.major_version
     return _decide(old, new, state.setting.is_proxmox, major_version)

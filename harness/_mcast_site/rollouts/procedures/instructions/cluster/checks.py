@@ -8,7 +8,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import combinations
+from itertools import combinations, takewhile
 from weakref import WeakKeyDictionary
 
 from _mcast.config.cluster import ClusterConfig, Program, Transport
@@ -128,9 +128,7 @@ def _status_command(config: ClusterConfig) -> str:
 
 def _after_restarts(state: SiteState) -> SiteState:
     """Return the state in which the rebooting and absent nodes are back, as they may be at any time."""
-    start = state
-    while start.previous is not None:
-        start = start.previous
+    *_, start = state.history()
     may_return = state.restarting | (start.off & state.off)
     returning = {node: config for node, config in state.files.items() if node in may_return}
     if not returning:
@@ -140,11 +138,7 @@ def _after_restarts(state: SiteState) -> SiteState:
 
 def _membership_without_faults(state: SiteState) -> ClusterMembership:
     """Return the membership if the network has connected all running nodes during all steps so far."""
-    pending = []
-    earlier: SiteState | None = state
-    while earlier is not None and earlier not in _FAULTLESS_MEMBERSHIPS:
-        pending.append(earlier)
-        earlier = earlier.previous
+    pending = list(takewhile(lambda earlier: earlier not in _FAULTLESS_MEMBERSHIPS, state.history()))
     for current in reversed(pending):
         previous = None if current.previous is None else _FAULTLESS_MEMBERSHIPS[current.previous]
         pairs = list(combinations(current.running, 2))

@@ -191,11 +191,7 @@ def _restart_undo(part: StepTransition, node: str) -> list[CommandBlock]:
 
 def _state_number(state: SiteState) -> int:
     """Return a number that differs for each state of a rollout."""
-    number = 1
-    while state.previous is not None:
-        state = state.previous
-        number += 1
-    return number
+    return len(list(state.history()))
 
 
 def _earlier_configs(part: StepTransition, nodes: Sequence[str]) -> dict[str, ClusterConfig]:
