@@ -15,6 +15,7 @@ from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
 from _mcast.plan.types.model import ActionKind, Forgery
 from _mcast.scenario.source.duration import text as seconds
+from _mcast.text import join_names
 from ..observations.model import Igmp, TableUpdate
 from ..observations.phrases import format_time
 from . import rules
@@ -116,8 +117,7 @@ def _other_domain(case: TracedDatagram, switch: str, devices: list[str]) -> str:
             chassis = network.switches[device].chassis
             domains = (network.switches[name] for name in devices if name in network.switches)
             vlans = sorted({one.vlan for one in domains if one.chassis == chassis and one.vlan} - {here_vlan})
-            *others, last = map(str, vlans)
-            listed = f"VLANs {', '.join(others)} and {last}" if others else f"VLAN {last}"
+            listed = f"VLANs {join_names(list(map(str, vlans)))}" if vlans[1:] else f"VLAN {vlans[0]}"
             return (
                 f"there is no querier in {here}; {chassis} runs a querier in {listed}, but a querier serves "
                 "only its own VLAN"

@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from ipaddress import IPv4Address
 
 from _mcast.scenario.sections.switches import Switch, SwitchSettings
+from _mcast.text import join_names
 from ..resolve.device_names import chassis_of, domain_name
 from ..resolve.names import ErrorCollector, Loc, Names
 
@@ -95,7 +96,8 @@ def one_domain(name: str, names: Names, loc: Loc, errors: ErrorCollector) -> str
         return found[0]
     if found:
         errors.add(
-            loc, f"{describe_vlans(name, names)}, each with separate tables; specify {_join_with_or(found)}"
+            loc,
+            f"{describe_vlans(name, names)}, each with separate tables; specify {join_names(found, ' or ')}",
         )
     return None
 
@@ -117,10 +119,6 @@ def report_unknown_switch(
         dotted = names.domains if switch != name else ()
         known = dict.fromkeys((*names.switches, *others, *dotted))
         errors.add_unknown(loc, kind, name, known)
-
-
-def _join_with_or(found: tuple[str, ...]) -> str:
-    return f"{', '.join(found[:-1])} or {found[-1]}"
 
 
 # --- access ports and trunks --------------------------------------------------------------------------------

@@ -17,6 +17,7 @@ from _mcast.assumptions import (
 from _mcast.engine.runner.folder import SOURCE
 from _mcast.scenario.file_names import SUFFIXES
 from _mcast.scenario.profiles.loader import load, names
+from _mcast.text import join_names
 
 _GENERIC_REASONS = {
     AssumptionKind.OBSERVED_FAULT: "the state of a node shows a fault",
@@ -75,8 +76,7 @@ def for_customer(
 
 def _platform_assumption(profile: str, topics: dict[str, str]) -> Assumption:
     platform = load(profile).title if profile in names() else profile
-    *others, last = (topic + value for topic, value in topics.items())
-    listed = f"{', '.join(others)} and {last}" if others else last
+    listed = join_names([topic + value for topic, value in topics.items()])
     return AssumptionCode.PROFILE_VALUE.assumption(
         file="",
         reason=f"{platform}: we assumed typical behaviour, which we have not confirmed in the vendor's "

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from _mcast.analysis.explanation.model import HopKind
+from _mcast.text import join_names
 from ..diagram.model import Diagram, Highlight, HighlightKind
 from ..diagram.svg import STYLE
 from ..summary import Summary
@@ -83,8 +84,7 @@ class Advice:
             for device in self.devices
         }
         distinct = list(dict.fromkeys(what for own in changes.values() for what in own))
-        *others, last = changes or ("the network",)
-        devices = f"{', '.join(others)} and {last}" if others else last
+        devices = join_names(list(changes) or ["the network"])
         is_uniform = all(set(own) == set(distinct) for own in changes.values())
         if is_uniform and 0 < len(distinct) <= _MAX_CHANGES_IN_ACTION:
             return f"Change the configuration of {devices}: {' and '.join(distinct)}."

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping
 from ipaddress import ip_address
 
 from _mcast.errors import ArgumentError
@@ -11,6 +11,7 @@ from _mcast.net.sockets.packet import Frame
 from _mcast.net.wire import ethernet, igmp, ipv4, ipv6, mld
 from _mcast.net.wire.malformed import Malformed
 from _mcast.net.wire.membership import Message, Query, addresses
+from _mcast.text import abbreviate
 
 LISTEN_S = 10.0
 CONVERGENCE_S = 60.0
@@ -90,11 +91,13 @@ class Survey:
         """Describe the senders, and the limits of the observation."""
         text = f"listened for {self.listened_s:.0f} s and found "
         if self.other_hosts:
-            text += f"other hosts: {_listed(self.other_hosts)}"
+            text += f"other hosts: {abbreviate(self.other_hosts, _MAX_LISTED)}"
         else:
             text += "no other host (silent hosts and multicast that the switch filters cannot be detected)"
         if self.queriers:
-            text += f"; queries from {_listed(self.queriers)} are assumed to be the switch's own"
+            text += (
+                f"; queries from {abbreviate(self.queriers, _MAX_LISTED)} are assumed to be the switch's own"
+            )
         return text
 
     def check(self) -> None:
@@ -133,8 +136,3 @@ def _membership_message(frame: bytes) -> Message | None:
     except Malformed:
         return None
     return None if control is None else control.message
-
-
-def _listed(senders: Sequence[str]) -> str:
-    omitted = len(senders) - _MAX_LISTED
-    return ", ".join(senders[:_MAX_LISTED]) + (f" and {omitted} more" if omitted > 0 else "")
