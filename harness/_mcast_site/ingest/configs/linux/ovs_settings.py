@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from _mcast.config.ovs_commands import split_vsctl
 from _mcast_site.model.devices import Settings
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_unsigned
@@ -42,20 +43,11 @@ _DEFAULT_VALUE = re.compile(
     r"(?:r?stp_enable|protected|fake_bridge)=false|(?:bond_(?:up|down)delay|ingress_policing_\w+)=0"
     r"|(?:admin|link)_state=up|(?:datapath_)?type=(?:system|internal)|.*=(?:\[\]|\{\}|)"
 )
-_SEPARATOR = "--"
 
 
 def parse_vsctl_command(host: LinuxHost, words: Sequence[str]) -> LineStatus:
     """Parse the arguments of ``ovs-vsctl``, which may contain several commands separated by ``--``."""
-    fates: list[LineStatus] = []
-    part: list[str] = []
-    for word in (*words, _SEPARATOR):
-        if word != _SEPARATOR:
-            part.append(word)
-        elif part:
-            fates.append(_command(host, part))
-            part = []
-    return worst_status(fates)
+    return worst_status([_command(host, part) for part in split_vsctl(words)])
 
 
 def _command(host: LinuxHost, words: Sequence[str]) -> LineStatus:
