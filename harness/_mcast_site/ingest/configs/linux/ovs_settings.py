@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from _mcast.config.ovs_commands import split_vsctl
 from _mcast_site.model.devices import Settings
+from _mcast_site.model.host_settings.options import RSTP_BRIDGE, RSTP_PORT
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import harmless_if
@@ -20,14 +21,6 @@ _PORT_OTHER = {
     "mcast-snooping-flood": "flood_all",
     "mcast-snooping-flood-reports": "flood_reports",
 }
-_RSTP_SETTINGS = frozenset(
-    {"rstp-priority", "rstp-forward-delay", "rstp-max-age", "rstp-transmit-hold-count", "rstp-ageing-time"}
-)
-_RSTP_PORT_SETTINGS = frozenset(
-    {"rstp-enable", "rstp-path-cost", "rstp-port-priority", "rstp-port-num"}
-    | {"rstp-port-admin-edge", "rstp-port-auto-edge", "rstp-port-mcheck"}
-)
-"""The keys of ``other_config`` that are stored under their own names, like those of a bridge."""
 _NO_FLOOD = "mcast-snooping-disable-flood-unregistered"
 _PAIR = re.compile(r'"?([\w-]+)"? ?= ?"?([^,}]*?)"?(?= ?[,}]|$)')
 _HARMLESS_COLUMN = re.compile(
@@ -125,7 +118,8 @@ def _other(link: LinuxLink, key: str, value: str) -> bool:
     if key in _OTHER and number is not None:
         link.bridge[_OTHER[key]] = number
         return True
-    return key in _RSTP_SETTINGS and _store(link.bridge, key, value)
+    # The setting "rstp" has a column of its own.
+    return key != "rstp" and key in RSTP_BRIDGE and _store(link.bridge, key, value)
 
 
 def _store(settings: Settings, key: str, value: str) -> bool:
@@ -162,7 +156,7 @@ def parse_port_column(link: LinuxLink, column: str, value: str) -> bool:
         link.mtu = number
     elif column == "other_config" and key in _PORT_OTHER and (on := parse_boolean(value)) is not None:
         link.port[_PORT_OTHER[key]] = on
-    elif column == "other_config" and key in _RSTP_PORT_SETTINGS:
+    elif column == "other_config" and key in RSTP_PORT:
         return _store(link.port, key, value)
     else:
         return _bond_column(link.bond, column, key, value)
