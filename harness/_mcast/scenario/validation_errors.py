@@ -8,14 +8,14 @@ its locations, which consist of keys and indexes interleaved with union tags tha
 from __future__ import annotations
 
 from collections.abc import Iterator
-from types import UnionType
-from typing import Annotated, Any, Union, get_args, get_origin
+from typing import Any
 
-from pydantic import BaseModel, Tag, ValidationError
+from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
 from ..errors import Problem
 from .fields import DEVICE_NAME
+from .keys import annotations_at
 from .sections.expectations import EXPECTATIONS
 from .source import Node, closest, find
 from .source.node import KEY_MARK
@@ -195,22 +195,6 @@ def _models(annotation: Any, loc: Location) -> Iterator[type[BaseModel]]:
 
     Several models are yielded only for an untagged union.
     """
-    origin = get_origin(annotation)
-    if origin is Annotated:
-        arm, *marks = get_args(annotation)
-        tags = [mark.tag for mark in marks if isinstance(mark, Tag)]
-        if not tags or loc[:1] == (tags[0],):
-            yield from _models(arm, loc[1:] if tags else loc)
-    elif origin in {Union, UnionType}:
-        for arm in get_args(annotation):
-            yield from _models(arm, loc)
-    elif origin in {dict, tuple}:
-        if loc:
-            value = get_args(annotation)[1] if origin is dict else get_args(annotation)[0]
-            yield from _models(value, loc[1:])
-    elif isinstance(annotation, type) and issubclass(annotation, BaseModel):
-        if not loc:
-            yield annotation
-        for name, field in annotation.model_fields.items():
-            if loc and loc[0] == (field.alias or name):
-                yield from _models(field.annotation, loc[1:])
+    for found in annotations_at(annotation, loc, has_tags=True):
+        if isinstance(found, type) and issubclass(found, BaseModel):
+            yield found
