@@ -10,7 +10,7 @@ _T = TypeVar("_T")
 
 
 def try_parse(parse: Callable[[str], _T], text: str) -> _T | None:
-    """Parse text with a function or class of ``ipaddress``. Return None if it rejects the text."""
+    """Parse text with a function such as ``ip_address`` or ``int``. Return None if it rejects the text."""
     try:
         return parse(text)
     except ValueError:

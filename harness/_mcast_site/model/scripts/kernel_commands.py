@@ -12,6 +12,7 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 from itertools import pairwise
 
 from _mcast.config.linux_commands import sysctl_path
+from _mcast.net.addresses import parse_network
 from ..openings import ChainAddress
 from .card_tuning import tunes_card
 from .shell_lines import QUIET, SHELLS, TEE, split_commands
@@ -255,10 +256,7 @@ class KernelCommand:
 def _network(text: str, argv: Sequence[str]) -> IPv4Network | IPv6Network | None:
     if text in {"default", "all"}:
         return ip_network("::/0" if "-6" in argv else "0.0.0.0/0")
-    try:
-        return ip_network(text, strict=False)
-    except ValueError:
-        return None
+    return parse_network(text)
 
 
 def _covers_sysctl(pattern: str, path: str) -> bool:

@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from typing import assert_never
 
 from _mcast.engine.common.probe_programs import installed_program
+from _mcast.net.addresses import try_parse
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.net.protocols.probes.output_lines import (
     JoinEvent,
@@ -148,7 +149,4 @@ class ToolOutput:
 
 
 def _address(text: str) -> Address | None:
-    try:
-        return ip_address(text.partition("%")[0])
-    except ValueError:
-        return None
+    return try_parse(ip_address, text.partition("%")[0])

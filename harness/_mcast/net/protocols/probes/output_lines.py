@@ -9,8 +9,9 @@ given on its command line.
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from _mcast.net.addresses import try_parse
 from .cast import AnswerCast
 
 _MS = 1000.0
@@ -182,7 +183,7 @@ def _omping_answer(peer: str, match: re.Match[str]) -> ParsedReply:
         cast=AnswerCast(match["cast"]),
         sequence=int(match["seq"]),
         size=int(match["size"]),
-        distance=_parse_int(match["dist"]),
+        distance=try_parse(int, match["dist"] or ""),
         time_s=_seconds(match["time"]),
         duplicate=match["dup"] is not None,
     )
@@ -293,18 +294,7 @@ class SsmpingParser:
         figures = self._pending
         assert figures is not None
         self._pending = None
-        return ParsedStatistics(
-            peer=figures.peer,
-            cast=figures.cast,
-            sent=figures.sent,
-            received=figures.received,
-            first=figures.first,
-            lasted_s=figures.lasted_s,
-            least_s=times[0],
-            mean_s=times[1],
-            most_s=times[2],
-            deviation_s=times[3],
-        )
+        return replace(figures, least_s=times[0], mean_s=times[1], most_s=times[2], deviation_s=times[3])
 
 
 def _ssmping_answer(match: re.Match[str]) -> ParsedReply:
@@ -312,7 +302,7 @@ def _ssmping_answer(match: re.Match[str]) -> ParsedReply:
         peer=match["peer"],
         cast=AnswerCast(match["cast"]),
         sequence=int(match["seq"]),
-        distance=_parse_int(match["dist"]),
+        distance=try_parse(int, match["dist"] or ""),
         time_s=_seconds(match["time"]),
         duplicate=match["dup"] is not None,
     )
@@ -360,13 +350,6 @@ class McFirstParser:
         buffers nothing.
         """
         return ()
-
-
-def _parse_int(text: str | None) -> int | None:
-    try:
-        return None if text is None else int(text)
-    except ValueError:
-        return None
 
 
 def _seconds(text: str | None, divisor: float = _MS) -> float | None:

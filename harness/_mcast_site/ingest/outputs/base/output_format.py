@@ -9,6 +9,7 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import ParamSpec
 
+from _mcast.net.addresses import try_parse
 from _mcast_site.facts import Fact, Place
 from _mcast_site.facts.gaps import Gap, GapKind
 from .text import Line
@@ -216,10 +217,7 @@ def vlan_of(interface: str) -> str:
 
 def parse_float(text: str | None) -> float | None:
     """Parse a floating-point number. Return None if the text is missing or invalid."""
-    try:
-        return float(text) if text else None
-    except ValueError:
-        return None
+    return try_parse(float, text or "")
 
 
 def parse_int(text: str | None) -> int | None:
