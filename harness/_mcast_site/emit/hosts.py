@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from _mcast.net.protocols.firewall.names import PROTOCOLS
 from _mcast.net.protocols.firewall.nft_statements import NftStatement, join_tokens, statements
+from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.model import Scenario
 from _mcast.scenario.profiles import Profile
@@ -20,7 +21,7 @@ from ..model.openings import MANAGED_TABLES, TRANSLATED_ZONES, Opening, firewall
 from . import data
 from .cluster_steps import cluster_steps, fence_delay_steps
 from .model import ChangeKind
-from .network import DeviceCommands, commands_for_changes, device_names
+from .network import DeviceCommands, commands_for_changes
 from .steps import ChangeStep, Steps, build_step
 from .substitution import TemplateValues
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Network
 
+from _mcast.plan.topology.numbering import device_names
 from _mcast.scenario.profiles import Profile, load
 from _mcast.scenario.sections.network import Link, Network
 from _mcast.scenario.sections.switches import Switch
@@ -233,14 +234,6 @@ def _platform_of(switch: Switch, profile: str = "") -> Platform | None:
     return data.platform_for_profile(
         profile or switch.profile, vlans=bool(switch.vlans) and switch.vlan_snooping is not False
     )
-
-
-def device_names(name: str, count: int | None) -> tuple[str, ...]:
-    """Expand a device definition's name and count to device names.
-
-    For example, sw with count 3 gives sw1, sw2 and sw3.
-    """
-    return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
 
 def _subnet(network: Network) -> IPv4Network | None:

@@ -155,7 +155,11 @@ def has_written_address(switch: Switch, vlan: int | None) -> bool:
     return switch.address is not None or (entry is not None and entry.address is not None)
 
 
-def _expanded(name: str, count: int | None) -> tuple[str, ...]:
+def device_names(name: str, count: int | None) -> tuple[str, ...]:
+    """Expand a device definition's name and count to device names.
+
+    For example, sw with count 3 gives sw1, sw2 and sw3.
+    """
     return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
 
@@ -169,7 +173,7 @@ def _switches(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[
     written = [("switches", name, switch) for name, switch in network.switches.items()]
     written += [("bridges", name, bridge) for name, bridge in network.bridges.items()]
     for section, written_name, switch in written:
-        for index, name in enumerate(_expanded(written_name, switch.count)):
+        for index, name in enumerate(device_names(written_name, switch.count)):
             vlans = names.vlans.get(name, ())
             for vlan in vlans or (None,):
                 number = len(found) + 1

@@ -18,12 +18,12 @@ from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, TCP, UDP, VRRP, D
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.net.wire.membership import Address
 from _mcast.plan.settings.firewall import read_rules, replace_typographic_characters, uses_legacy
+from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast.scenario.sections.firewall import Firewall
 from _mcast.scenario.sections.network import Nodes
 from _mcast.text import join_names
-from _mcast_site.emit.network import device_names
 from _mcast_site.model.openings import ADDRESS_RESOLUTION, ALL_GROUPS, MEMBERSHIP, ChainAddress, Opening
 from .model import CandidateChange, Change, Permitted, Risk
 
