@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -110,51 +109,34 @@ Exit codes:
 @common.write_scenario_option(help="Save the test of --boot as a scenario, which pytest can run.")
 @alternatives_option
 @prediction_options
-def command(  # noqa: PLR0913  one parameter for each option
-    old: Path,
-    new: Path | None,
-    vlan: int | None,
-    predicting: PredictionOptions,
-    accept: Sequence[str] = (),
+def command(  # noqa: PLR0913  one parameter for each option that the command itself handles
     *,
-    commands: Sequence[str] = (),
-    steps: bool = True,
-    rollback: Sequence[str] = (),
-    accept_loss: Sequence[str] = (),
-    accept_degraded: bool = False,
-    require_healthy: bool = False,
-    flows: Sequence[str] = (),
-    ignore_needs: Sequence[str] = (),
-    multicast: str | None = None,
-    fencing: str | None = None,
-    lab: bool | None = None,
-    boot: bool = False,
-    image: str = "",
-    allow_programs: bool = False,
-    scenario: Path | None = None,
-    strict: bool = False,
-    show_all: bool = False,
-    wants_json: bool = False,
-    markdown: Path | None = None,
-    junit: Path | None = None,
-    html: Path | None = None,
-    alternatives: int | None = None,
-    profile: Sequence[str] = (),
-    platform: str | None = None,
-    network_tool: str | None = None,
+    predicting: PredictionOptions,
+    alternatives: int | None,
+    scenario: Path | None,
+    platform: str | None,
+    network_tool: str | None,
+    show_all: bool,
+    wants_json: bool,
+    markdown: Path | None,
+    junit: Path | None,
+    html: Path | None,
+    **options: Any,
 ) -> ExitCode:
     """Compare the old and new configuration files, simulate the differences and print the result."""
-    if new is None and not commands:
+    if options["new"] is None and not options["commands"]:
         raise click.UsageError("Missing argument 'NEW' or option '--commands'.")
     announce("check-change: reading the configurations")
     # This import takes most of a second, so it comes after the first progress message.
     from _mcast_site.api.changes import check_change  # noqa: PLC0415
 
     outputs = _outputs(markdown, junit, html)
-    if lab or boot:
+    if options["lab"] or options["boot"]:
         from _mcast.cli.shared import notices  # noqa: PLC0415  loads the backends
 
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
+    if options["strict"]:
+        alternatives = alternatives_limit(alternatives, strict=True)
     progress = ProgressLine(sys.stderr, 1)
 
     def on_progress(step: str) -> None:
@@ -163,30 +145,11 @@ def command(  # noqa: PLR0913  one parameter for each option
     try:
         with usage_errors(), predicting.campaign() as campaign:
             report = check_change(
-                old,
-                new,
-                commands=commands,
-                steps=steps,
-                rollback=rollback,
-                vlan=vlan,
-                accept=accept,
-                accept_loss=accept_loss,
-                accept_degraded=accept_degraded,
-                require_healthy=require_healthy,
-                flows=flows,
-                ignore_needs=ignore_needs,
-                multicast=multicast,
-                strict=strict,
-                fencing=fencing,
-                lab=lab,
-                boot=boot,
-                image=image,
-                allow_programs=allow_programs,
+                **options,
                 write_scenario=scenario,
-                profile=profile,
                 platform=platform or "",
                 network_tool=network_tool or "",
-                alternatives=alternatives_limit(alternatives, strict=strict) if strict else alternatives or 0,
+                alternatives=alternatives or 0,
                 executor=campaign,
                 on_progress=on_progress,
                 on_inputs=partial(check_reports, outputs),
