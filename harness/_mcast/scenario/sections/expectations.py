@@ -33,13 +33,13 @@ from .program_expectations import Exits, NeverPrints, Prints
 from .window import Window
 
 
-def check_bounds(at_least: float | None, at_most: float | None) -> None:
+def check_bounds(at_least: float | None, at_most: float | None, remedy: str) -> None:
     """Check that at least one bound is given and that the bounds are in order.
 
-    Raises ValueError with a user-facing message.
+    Raises ValueError with a user-facing message, which includes ``remedy`` if there is no bound.
     """
     if at_least is None and at_most is None:
-        raise ValueError('no bound is given; add "at_most: 1%", "at_least: 99%" or both')
+        raise ValueError(f"no bound is given; {remedy}")
     if at_least is not None and at_most is not None and at_least > at_most:
         raise ValueError("at_least must not be greater than at_most")
 
@@ -52,7 +52,7 @@ class Loss(Strict):
 
     @model_validator(mode="after")
     def _check_bounds(self) -> Self:
-        check_bounds(self.at_least, self.at_most)
+        check_bounds(self.at_least, self.at_most, 'add "at_most: 1%", "at_least: 99%" or both')
         return self
 
 
@@ -132,10 +132,7 @@ class Bounds(Strict):
 
     @model_validator(mode="after")
     def _check_bounds(self) -> Self:
-        if self.at_least is None and self.at_most is None:
-            raise ValueError('no bound is given; use a number, or add "at_most: 3", "at_least: 1" or both')
-        if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
-            raise ValueError("at_least must not be greater than at_most")
+        check_bounds(self.at_least, self.at_most, 'use a number, or add "at_most: 3", "at_least: 1" or both')
         return self
 
 
@@ -161,9 +158,7 @@ class DelayLimits(Strict):
 
     @model_validator(mode="after")
     def _check_bounds(self) -> Self:
-        if self.at_least is None and self.at_most is None:
-            raise ValueError('no bound is given; add "at_most: 5ms", "at_least: 1ms" or both')
-        check_bounds(self.at_least, self.at_most)
+        check_bounds(self.at_least, self.at_most, 'add "at_most: 5ms", "at_least: 1ms" or both')
         return self
 
 
@@ -269,10 +264,7 @@ class Silence(Window):
 
     @model_validator(mode="after")
     def _check_bounds(self) -> Self:
-        if self.at_least is None and self.at_most is None:
-            raise ValueError('no bound is given; add "at_most: 2s", "at_least: 10s" or both')
-        if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
-            raise ValueError("at_least must not be greater than at_most")
+        check_bounds(self.at_least, self.at_most, 'add "at_most: 2s", "at_least: 10s" or both')
         return self
 
 
@@ -288,7 +280,7 @@ class Load(Window):
 
     @model_validator(mode="after")
     def _check_bounds(self) -> Self:
-        check_bounds(self.at_least, self.at_most)
+        check_bounds(self.at_least, self.at_most, 'add "at_most: 1%", "at_least: 99%" or both')
         return self
 
 
