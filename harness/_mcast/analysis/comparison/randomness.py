@@ -148,7 +148,6 @@ class LossyLinkSides:
     """The devices on either side of each link that randomly loses queries and reports."""
 
     def __init__(self, plan: Plan, chances: RandomImpairments) -> None:
-        self._plan = plan
         self._cables = tuple(_cables(plan))
         self._ports = {
             (switch.name, port.name): port.peer for switch in plan.switches for port in switch.ports

@@ -180,7 +180,7 @@ class _Placement:
         )
         detected = self.vlan_choice.vlan
         number = detected if devices else None
-        self._named = self._named or earlier.nodes or named_nodes(devices, hosts, None, number, self._cables)
+        self._named = self._named or earlier.nodes or named_nodes(devices, hosts, number, self._cables)
         subnet = subnet_of(found, number, map(address_of, self._named))
         self._ways = {
             node_name(node): ipv6_uplink(hosts, node[1])

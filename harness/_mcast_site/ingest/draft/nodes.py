@@ -49,17 +49,14 @@ def known_nodes(hosts: Sequence[Configuration], cluster: ClusterConfig | None) -
 def named_nodes(
     devices: Mapping[str, Device],
     hosts: Sequence[Configuration],
-    cluster: ClusterConfig | None,
     vlan: int | None,
     cables: DiscoveredLinks,
 ) -> tuple[NodeIdentity, ...]:
-    """Return the name and address of each cluster node.
+    """Return the nodes that the ports and the host files name, without addresses.
 
     Loss needs a sender and a receiver. If the input mentions fewer than two hosts, nodes with generic names
     are added to make three.
     """
-    if cluster is not None and cluster.nodes:
-        return tuple((node.name, node.address) for node in cluster.nodes)
     found = dict.fromkeys(_at_access_ports(devices, vlan, cables))
     known = {name.lower() for name in found}
     for host in hosts:

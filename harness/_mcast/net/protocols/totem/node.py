@@ -80,7 +80,6 @@ class _Timer(Enum):
 class TotemNode:
     """The state machine of one Totem node.
 
-    ``rings_before`` is the sequence number of the last ring that the node belonged to before it started.
     If ``synchronises`` is true, each new ring holds the application's messages back until ``resume``.
     ``packer`` turns the application's messages into Totem messages. Without it, they are sent unchanged.
     """
@@ -89,7 +88,6 @@ class TotemNode:
         self,
         node: int,
         config: TotemConfig,
-        rings_before: int = 0,
         *,
         synchronises: bool = False,
         packer: Packer | None = None,
@@ -98,7 +96,7 @@ class TotemNode:
         self.state = State.GATHER
         self.members: tuple[int, ...] = ()
         """The members of the most recently formed ring."""
-        self.ring = self._old_ring = RingId(node, rings_before + 1)
+        self.ring = self._old_ring = RingId(node, 1)
         self._config = config
         self._highest_ring = self.ring.sequence
         self._gather = Gather(node, config.id_of)
