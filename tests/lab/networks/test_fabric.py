@@ -21,7 +21,14 @@ from _mcast.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
 from _mcast.engine.netns.links.losses import Losses
 from _mcast.engine.netns.linux import link_states
 from _mcast.engine.netns.linux.link_states import OperState, PortState
-from _mcast.engine.netns.linux.mdb import RTNLGRP_MDB, Member, RouterKind, parse, read_mdb
+from _mcast.engine.netns.linux.mdb import (
+    RTNLGRP_MDB,
+    Member,
+    RouterKind,
+    parse,
+    read_all_members,
+    read_router_ports,
+)
 from _mcast.engine.netns.linux.namespaces import create_namespace, inside
 from _mcast.engine.netns.linux.netlink import NetlinkSocket, RefusedError
 from _mcast.engine.netns.linux.userns import has_capabilities
@@ -286,8 +293,15 @@ def test_kernel_multicast_database_is_read_and_monitored() -> None:
         member = Station(fabric, "n2", (GROUP,))
         stack.callback(member.socket.close)
         expected = (GROUP, None, fabric.port_index("sw1", "p2"))
-        wait_until("n2's membership", lambda: expected in read_mdb(netlink).members)
-        assert read_mdb(netlink).router_ports == {fabric.port_index("sw1", "p3"): RouterKind.PERMANENT}
+
+        def forwarded():
+            return {
+                (line.group, line.source, line.port) for line in read_all_members(netlink) if not line.blocked
+            }
+
+        wait_until("n2's membership", lambda: expected in forwarded())
+        kinds = {line.port: line.kind for line in read_router_ports(netlink)}
+        assert kinds == {fabric.port_index("sw1", "p3"): RouterKind.PERMANENT}
         heard = [line for message in news.receive() for line in parse(message)]
         joined = [line for line in heard if isinstance(line, Member) and line.group == GROUP]
         # The kernel tells again when a second report changes the entry's filter mode.
@@ -295,7 +309,7 @@ def test_kernel_multicast_database_is_read_and_monitored() -> None:
         routers = [line for line in heard if not isinstance(line, Member)]
         assert [(line.present, line.port) for line in routers] == [(True, fabric.port_index("sw1", "p3"))]
         member.socket.close()
-        wait_until("the end of n2's membership", lambda: expected not in read_mdb(netlink).members)
+        wait_until("the end of n2's membership", lambda: expected not in forwarded())
         left = [line for message in news.receive() for line in parse(message)]
         assert (False, GROUP) in [(line.present, line.group) for line in left if isinstance(line, Member)]
 

@@ -102,18 +102,6 @@ class RouterPort:
     dialects: tuple[Dialect, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Mdb:
-    """The multicast database of all bridges in a namespace. Ports are interface indexes.
-
-    ``members`` contains the (group, source, port) entries that are forwarded.
-    """
-
-    members: frozenset[tuple[Address, Address | None, int]]
-    router_ports: dict[int, RouterKind | None]
-    routers: tuple[RouterPort, ...]
-
-
 def read_lines(socket: NetlinkSocket) -> Iterator[Member | RouterPort]:
     """Yield every entry of the bridge multicast database. Raises RefusedError.
 
@@ -139,20 +127,9 @@ def read_all_members(socket: NetlinkSocket) -> list[Member]:
     raise LabError(f"entries vanished from the bridge's multicast database during each of {_MAX_DUMPS} dumps")
 
 
-def read_mdb(socket: NetlinkSocket) -> Mdb:
-    """Dump the multicast database of the socket's namespace. Raises RefusedError."""
-    members: set[tuple[Address, Address | None, int]] = set()
-    routers: list[RouterPort] = []
-    for line in read_lines(socket):
-        if isinstance(line, RouterPort):
-            routers.append(line)
-        elif not line.blocked:
-            members.add((line.group, line.source, line.port))
-    return Mdb(
-        members=frozenset(members),
-        router_ports={line.port: line.kind for line in routers},
-        routers=tuple(routers),
-    )
+def read_router_ports(socket: NetlinkSocket) -> tuple[RouterPort, ...]:
+    """Return the router ports of all bridges in the socket's namespace. Raises RefusedError."""
+    return tuple(line for line in read_lines(socket) if isinstance(line, RouterPort))
 
 
 def permanent_member(port: int, group: Address, *, present: bool, vlan: int = 0) -> bytes:

@@ -36,7 +36,7 @@ from ..linux.mdb import (
     parse,
     permanent_member,
     read_all_members,
-    read_mdb,
+    read_router_ports,
 )
 from ..linux.namespaces import inside
 from ..linux.netlink import HEADER, NetlinkSocket, NotificationsLostError, attributes
@@ -392,7 +392,7 @@ class KernelBridge:
                 self._journal.changed(dialect, change, self._loop.now())
 
     def _router_ports(self) -> Iterable[RouterPort]:
-        return read_mdb(self._asking).routers
+        return read_router_ports(self._asking)
 
     def _control_frames(self) -> Iterable[Frame]:
         """Return the IGMP and MLD frames that were captured on the bridge's interfaces.
