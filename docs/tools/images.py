@@ -102,7 +102,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         save_example("README.md", 0, folder / "mine.scenario.yaml")
-        save_example("docs/guides/explain.md", 0, folder / "failing.scenario.yaml")
+        save_example("docs/guides/reports.md", 0, folder / "failing.scenario.yaml")
         save_example("docs/guides/tutorial.md", 1, folder / "site.scenario.yaml")
         mcast(folder, "draw", "mine.scenario.yaml", "-o", str(IMAGES / "first-scenario.svg"))
         mcast(folder, "draw", "site.scenario.yaml::vlan-missing", "-o", str(IMAGES / "tutorial.svg"))

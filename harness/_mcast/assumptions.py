@@ -49,7 +49,7 @@ class AssumptionCode(StrEnum):
     """The stable identifier of a class of assumptions, with the kind that these assumptions have.
 
     Decisions depend on the code and never on the wording. Files store the values, so a value must not change.
-    ``docs/reference/assumptions.md`` defines each code and its parameters.
+    ``docs/results.md`` defines each code and its parameters.
     """
 
     kind: AssumptionKind

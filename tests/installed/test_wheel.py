@@ -97,7 +97,7 @@ def test_pytest_in_a_clone_works_without_the_dev_extra(
 
 
 def test_html_report_works_without_a_checkout(installed: Installed, tmp_path: Path) -> None:
-    save_files("docs/guides/explain.md", tmp_path)
+    save_files("docs/guides/reports.md", tmp_path)
     ran = installed("mcast", "run", "--backend", "model", "--html", "report.html", "lost.scenario.yaml")
     assert ran.returncode == ExitCode.FAILED, ran.stderr
     assert "First unexpected result" in (tmp_path / "report.html").read_text(encoding="utf-8")

@@ -15,7 +15,7 @@ from _mcast.plan.build import build_all
 from _mcast.reporting.html.assumptions import anonymized, for_customer
 
 SOURCE = Path(__file__).parents[2] / "harness"
-REFERENCE = Path(__file__).parents[2] / "docs/reference/assumptions.md"
+REFERENCE = Path(__file__).parents[2] / "docs/results.md"
 SCENARIO = """\
 scenario: A switch with unverified defaults
 source: a test

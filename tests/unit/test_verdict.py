@@ -80,7 +80,7 @@ def test_assumption_that_is_known_to_be_decisive_withholds_the_pass_of_a_change(
 
 
 def test_reference_repeats_the_table():
-    text = (ROOT / "docs/internals/exemptions.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/reference/assumption-codes.md").read_text(encoding="utf-8")
     documented = {}
     for name, claims, codes in re.findall(r"(?m)^\| \*\*(.+?)\.\*\*.*? \| (.+?) \| (`.+) \|$", text):
         documented[name.lower()] = set(claims.split(", ")), set(re.findall(r"`(.+?)`", codes))

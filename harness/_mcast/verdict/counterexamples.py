@@ -1,6 +1,6 @@
 """The findings that withhold a pass by default, because each of them is a counterexample to that pass.
 
-Any other assumption withholds only a strict pass. ``docs/reference/counterexamples.md`` repeats the tables.
+Any other assumption withholds only a strict pass. ``docs/results.md`` repeats the tables.
 """
 
 from __future__ import annotations

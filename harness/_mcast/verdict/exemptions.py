@@ -2,7 +2,7 @@
 
 For the site tools, an assumption withholds a pass unless a row exempts it, and no row exempts a
 counterexample. The rows list codes and never kinds, so a new code cannot cause a false pass.
-``docs/internals/exemptions.md`` repeats the table.
+``docs/reference/assumption-codes.md`` repeats the table.
 """
 
 from __future__ import annotations

@@ -201,7 +201,7 @@ traffic:
 expect: [{deliver: totem, result: all}]
 """
 RESTRICTED_HOST = str(Path(__file__).parents[1] / "restricted_host.py")
-GUIDE = Path(__file__).parents[3] / "docs/guides/explain.md"
+GUIDE = Path(__file__).parents[3] / "docs/guides/reports.md"
 
 
 def ran(folder, *command, **environment):

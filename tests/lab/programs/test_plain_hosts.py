@@ -80,5 +80,5 @@ def test_hosts_are_unchanged_after_steps(steps, kernel, tmp_path):
 
 @pytest.mark.quick
 def test_manual_lists_the_same_network_differences():
-    page = (ROOT / "docs/reference/lab-hosts.md").read_text()
+    page = (ROOT / "docs/reference/programs.md").read_text()
     assert re.findall(r"^\| Network \| ([^|]+) \|", page, re.MULTILINE) == list(DIFFERENCES)

@@ -17,7 +17,7 @@ from _mcast.errors import HostError
 
 ROOT = Path(__file__).parents[3]
 REAL_PYTHON = sys.executable
-PAGES = ("docs/guides/ci.md", "docs/reference/ci-reference.md")
+PAGES = ("docs/guides/ci.md", "docs/guides/ci.md")
 PAGE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)
 BLOCKS = re.findall(r"^```yml\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
 GITHUB, GITHUB_CHANGE, GITLAB, CACHED_GITLAB = map(yaml.safe_load, BLOCKS[:4])

@@ -106,8 +106,8 @@ def first_scenario(page="README.md"):
 
 
 def test_invalid_file_transcript_matches_output(tmp_path, monkeypatch, capsys):
-    reference = (ROOT / "docs/reference/scenario-reference.md").read_text(encoding="utf-8")
-    broken = first_scenario("docs/guides/explain.md")
+    reference = (ROOT / "docs/reference/scenario-files.md").read_text(encoding="utf-8")
+    broken = first_scenario("docs/guides/reports.md")
     for right, wrong in (
         ("profile:", "profle:"),
         ("239.192.3.20", "239.192.3"),
@@ -130,7 +130,7 @@ def test_probe_tools_accept_the_commands_in_the_guide():
 
 
 def test_overview_lists_every_command():
-    overview = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8").partition("\n## ")[0]
+    overview = (ROOT / "docs/reference/command-line.md").read_text(encoding="utf-8").partition("\n## ")[0]
     assert set(re.findall(r"`([a-z][a-z-]+)`", overview)) == set(cli.list_commands(click.Context(cli)))
 
 
@@ -138,7 +138,7 @@ def test_every_plugin_option_is_documented():
     parser = pytest.Parser(_ispytest=True)
     pytest_plugin.pytest_addoption(parser)
     defined = {name for option in parser.getgroup("harness").options for name in option.names()}
-    documented = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8")
+    documented = (ROOT / "docs/reference/command-line.md").read_text(encoding="utf-8")
     assert defined == set(re.findall(r"--harness-[\w-]+", documented))
 
 
@@ -180,7 +180,7 @@ def test_reference_has_every_key():
     schema = schema_for_scenarios()
     parts = [schema, *schema["$defs"].values()]
     defined = {key for part in parts for key in part.get("properties", {})} - {"$schema"}
-    reference = (ROOT / "docs/reference/scenario-reference.md").read_text(encoding="utf-8")
+    reference = (ROOT / "docs/reference/scenario-files.md").read_text(encoding="utf-8")
     assert sorted(defined - set(re.findall(r"\w+", reference))) == []
 
 
@@ -208,7 +208,7 @@ def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):
 
 @pytest.mark.slow
 def test_documented_scenario_count_is_current():
-    page = (ROOT / "docs/reference/performance.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/limits.md").read_text(encoding="utf-8")
     paths = list(files([ROOT / "scenarios"]))
     assert f"the {len(paths)} scenarios" in page
     count = sum(len(load(path).variants) for path in paths)

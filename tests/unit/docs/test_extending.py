@@ -22,7 +22,7 @@ ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")
 FAILING_SCENARIO = re.search(
     r"^```yaml\n(.*?)^```$",
-    (ROOT / "docs/guides/explain.md").read_text(encoding="utf-8"),
+    (ROOT / "docs/guides/reports.md").read_text(encoding="utf-8"),
     re.DOTALL | re.MULTILINE,
 )
 

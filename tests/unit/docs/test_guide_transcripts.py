@@ -14,9 +14,9 @@ pytestmark = pytest.mark.usefixtures("warm_python")
 EXIT_CODES = {
     "README.md": [0, 1, 0, 0, 1],
     "docs/guides/check-change.md": [0, 0, 0, 1],
-    "docs/guides/explain.md": [1, 0, 0, 0, 0],
+    "docs/guides/reports.md": [1, 0, 0, 0, 0],
     "docs/guides/proxmox-ve.md": [0, 0, 1, 0, 0, 0, 0, 0, 0],
-    "docs/guides/tickets.md": [0, 1],
+    "docs/guides/check-change.md": [0, 1],
     "docs/guides/troubleshooting.md": [0, 7, 1, 0, 0],
     "docs/guides/tutorial.md": [1, 0, 7, 0, 0],
     "docs/guides/varying.md": [0, 1, 1],

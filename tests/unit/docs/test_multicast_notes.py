@@ -9,7 +9,7 @@ ROOT = Path(__file__).parents[3]
 
 
 def test_each_row_names_a_scenario_and_its_variants():
-    page = (ROOT / "docs/reference/multicast-notes.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
     rows = re.findall(r"\| `mcast run (\S+)` \| (.*) \|", page)
     assert len(rows) == page.count("\n| ") - 1
     for path, variants in rows:

@@ -12,7 +12,7 @@ from _mcast.errors import ExitCode
 
 ROOT = Path(__file__).parents[3]
 SOURCE = ROOT / "harness/_mcast"
-PAGE = (ROOT / "docs/internals/tour.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")
 NAMED = r"`([\w/]+\.py)` \(`(\w+)`\)"
 
 

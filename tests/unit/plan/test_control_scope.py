@@ -1,4 +1,4 @@
-"""A control covers only the senders, receivers and times that the fix checks (docs/reference/controls.md)."""
+"""A control covers only the senders, receivers and times that the fix checks (docs/results.md)."""
 
 import math
 

@@ -1,6 +1,6 @@
 """Derive from a run's records which cluster nodes would be fenced, and the safety margin of the others.
 
-The rules follow the documented timers, which docs/reference/fencing.md lists. If a lab has run the fencing
+The rules follow the documented timers, which docs/reference/clusters.md lists. If a lab has run the fencing
 software, the recorded resets take precedence.
 """
 

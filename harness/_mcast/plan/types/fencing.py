@@ -1,4 +1,4 @@
-"""The fencing policy of a planned cluster. docs/reference/fencing.md gives the source of each timer."""
+"""The fencing policy of a planned cluster. docs/reference/clusters.md gives the source of each timer."""
 
 from __future__ import annotations
 

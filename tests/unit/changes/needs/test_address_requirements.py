@@ -1,4 +1,4 @@
-"""The needs for gateways and subnets after a change (docs/reference/needs.md, "Addresses")."""
+"""The needs for gateways and subnets after a change (docs/reference/change-rules.md, "Addresses")."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Unknown ports, their alternatives and the questions about them (docs/reference/cabling.md)."""
+"""Unknown ports, their alternatives and the questions about them (docs/reference/input.md)."""
 
 import pytest
 

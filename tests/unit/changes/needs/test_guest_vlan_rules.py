@@ -1,4 +1,4 @@
-"""The need for the VLANs of the guests (docs/reference/needs.md, "Guests and storage")."""
+"""The need for the VLANs of the guests (docs/reference/change-rules.md, "Guests and storage")."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The lines that the model ignores, and the traffic that each may affect (docs/reference/needs.md)."""
+"""The lines that the model ignores, and the traffic that each may affect (docs/reference/change-rules.md)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The lines of a switch that the model ignores, and their scopes (docs/reference/needs.md)."""
+"""The lines of a switch that the model ignores, and their scopes (docs/reference/change-rules.md)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The syntax of ``--flow`` (docs/reference/needs.md)."""
+"""The syntax of ``--flow`` (docs/reference/change-rules.md)."""
 
 from ipaddress import ip_network
 

@@ -1,4 +1,4 @@
-"""When a need counts as an outage, and as worse than before (docs/reference/needs.md, "States")."""
+"""When a need counts as an outage, and as worse than before (docs/reference/change-rules.md, "States")."""
 
 import pytest
 

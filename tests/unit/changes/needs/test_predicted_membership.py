@@ -1,6 +1,6 @@
 """The rings, the quorum and the fencing that follow from the outcomes of corosync's connections.
 
-The expected values follow votequorum(5), corosync.conf(5) and docs/reference/fencing.md.
+The expected values follow votequorum(5), corosync.conf(5) and docs/reference/clusters.md.
 """
 
 from dataclasses import replace

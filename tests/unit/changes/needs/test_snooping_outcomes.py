@@ -1,4 +1,4 @@
-"""The outcome of corosync's multicast, given the results of its simulations (docs/reference/needs.md).
+"""The outcome of corosync's multicast, given the results of its simulations (docs/reference/change-rules.md).
 
 The simulations are replaced with plain values. ``plain`` is the result without the nodes' firewalls, and
 ``filtered`` is the result with them.

@@ -1,4 +1,4 @@
-"""The health of a connection and of the needs, for one fault at a time (docs/reference/needs.md)."""
+"""The health of a connection and of the needs, for one fault at a time (docs/reference/change-rules.md)."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address

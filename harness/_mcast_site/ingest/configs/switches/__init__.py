@@ -1,6 +1,6 @@
 """Configuration parsers for each family of switch platforms.
 
-The parsers follow these vendor behaviours, besides those in docs/reference/switch-configurations.md:
+The parsers follow these vendor behaviours, besides those in docs/reference/input.md:
 
 - The negations of ``filter-unknown-mcast`` and of Huawei's ``multicast drop-unknown`` restore the default,
   which does not always flood.

@@ -1,4 +1,4 @@
-"""The links whose switch ports are unknown, and the ports that suit them (docs/reference/cabling.md)."""
+"""The links whose switch ports are unknown, and the ports that suit them (docs/reference/input.md)."""
 
 from ipaddress import ip_network
 

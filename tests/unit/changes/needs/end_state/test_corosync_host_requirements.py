@@ -1,4 +1,4 @@
-"""The needs ``ring-names``, ``own-token`` and ``memberships`` (docs/reference/needs.md)."""
+"""The needs ``ring-names``, ``own-token`` and ``memberships`` (docs/reference/change-rules.md)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Whether the switches connect a node to its gateway (docs/reference/needs.md, "Addresses")."""
+"""Whether the switches connect a node to its gateway (docs/reference/change-rules.md, "Addresses")."""
 
 import pytest
 

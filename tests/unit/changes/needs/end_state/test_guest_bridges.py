@@ -1,4 +1,4 @@
-"""How the bridges connect guests to the VLANs (docs/reference/needs.md, "Guests and storage")."""
+"""How the bridges connect guests to the VLANs (docs/reference/change-rules.md, "Guests and storage")."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The need ``mlag``: the two switches of a node's bond must act as one (docs/reference/needs.md)."""
+"""The need ``mlag``: the two switches of a node's bond must act as one (docs/reference/change-rules.md)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The requirements of each address of a node (docs/reference/needs.md, "Addresses")."""
+"""The requirements of each address of a node (docs/reference/change-rules.md, "Addresses")."""
 
 from itertools import permutations
 
