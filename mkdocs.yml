@@ -7,6 +7,5 @@ hooks: [docs/tools/site_hooks.py]
 theme: {name: readthedocs, highlightjs: false, navigation_depth: 2}
 extra_css: [docs/tools/site.css]
 validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
-not_in_nav: docs/internals/decisions/0*.md
 
 # The hooks build the navigation from the index of the manual, docs/README.md.
