@@ -75,7 +75,7 @@ Examples:
     "--lab-within",
     "lab_within_s",
     type=Duration(),
-    show_default="5m, or 20m without virtual time",
+    show_default="15m, or 20m without virtual time",
     help="Time for the experiments on a replica. The report then contains the findings so far.",
 )
 @click.option("--no-lab", is_flag=True, help="Do not restore the site in a replica.")
