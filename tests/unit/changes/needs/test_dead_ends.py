@@ -1,4 +1,4 @@
-"""The explanation of a missing path names the port at which the path ends (docs/reference/change-rules.md)."""
+"""The explanation of a missing path names the port at which the path ends."""
 
 import pytest
 

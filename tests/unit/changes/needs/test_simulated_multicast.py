@@ -1,4 +1,4 @@
-"""The delivery of corosync's multicast in the simulation of a site (docs/reference/change-rules.md, "Multicast").
+"""The delivery of corosync's multicast in the simulation of a site.
 
 A Catalyst snoops by default, and its memberships last 260 s. Without a querier, it floods a group without
 members, and sends no reports to a neighbouring switch.

@@ -1,4 +1,4 @@
-"""Whether the routes and addresses of a node suit its gateways (docs/reference/change-rules.md, "Addresses")."""
+"""Whether the routes and addresses of a node suit its gateways (docs/reference/change-rules.md)."""
 
 import pytest
 
