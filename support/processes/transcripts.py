@@ -27,11 +27,10 @@ NOT_RUN = {
 }
 """The commands that ``follow`` never runs, each with its reason."""
 EXIT_CODES_WITH_BARE_COMMANDS = {
-    "docs/guides/check-change.md": [0, 0, 0, 1, 1],
+    "docs/guides/check-change.md": [0, 0, 0, 1, 1, 0, 1, 1, 1],
     "docs/guides/diagnosing.md": [0, 1, 1, 0, 0, 0, 1, 1, 7],
     "docs/guides/rehearsing.md": [0, 1, 0, 1, 1, 1, 0, 1, 0],
-    "docs/guides/testing-programs.md": [0, 0, 1, 0, 0, 0, 0],
-    "docs/guides/check-change.md": [0, 1, 1, 1],
+    "docs/guides/testing-programs.md": [0, 0, 0, 1, 0, 0, 0, 0],
 }
 """The pages with commands that lack a prompt. They are too slow for CI, so ``make test-all`` runs them."""
 _NEEDS_LAB = re.compile(
