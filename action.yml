@@ -3,8 +3,9 @@ description: Run multicast scenarios in a lab of Linux network stacks, or check 
 inputs:
   scenarios:
     description: >-
-      Scenario files, folders or glob patterns, separated by line breaks or spaces. A path that contains spaces needs
-      quotes or a separate line. Each entry must match at least one scenario file.
+      Scenario files, folders, glob patterns or FILE::VARIANT, separated by line breaks or spaces. A path that contains
+      spaces needs quotes or a separate line. Each entry must match at least one scenario file. Lines that begin
+      with # are comments.
     default: scenarios/
   old:
     description: The file or folder with the current configurations. If it is set, the action runs mcast check-change.
@@ -13,10 +14,14 @@ inputs:
     description: The file or folder with the planned configurations
     default: ""
   options:
-    description: Additional options for the command, such as --compare model, quoted as in a shell
+    description: >-
+      Additional options for the command, such as --compare model. They are quoted as in a shell, but no shell
+      evaluates them. Lines that begin with # are comments.
     default: ""
   packages:
-    description: Ubuntu packages that the scenarios use, such as openvswitch-switch, separated by line breaks or spaces
+    description: >-
+      Ubuntu packages that the scenarios use, such as openvswitch-switch, separated by line breaks or spaces. Their
+      services are not started.
     default: ""
   virtual-time:
     description: >-

@@ -17,12 +17,10 @@ from _mcast.errors import HostError
 
 ROOT = Path(__file__).parents[3]
 REAL_PYTHON = sys.executable
-PAGES = ("docs/guides/ci.md", "docs/guides/ci.md")
-PAGE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)
+PAGE = (ROOT / "docs/guides/ci.md").read_text(encoding="utf-8")
 BLOCKS = re.findall(r"^```yml\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
-GITHUB, GITHUB_CHANGE, GITLAB, CACHED_GITLAB = map(yaml.safe_load, BLOCKS[:4])
-PYTHON_GITHUB, PYTHON_GITLAB, KERNEL_CACHE_STEPS = map(yaml.safe_load, BLOCKS[4:7])
-SHARDED_GITHUB, SHARDED_GITLAB = map(yaml.safe_load, BLOCKS[7:])
+GITHUB, CHANGE_STEPS, GITLAB, CACHED_GITLAB = map(yaml.safe_load, BLOCKS[:4])
+PYTHON_STEPS, KERNEL_CACHE_STEPS, SHARDED_GITHUB = map(yaml.safe_load, BLOCKS[4:])
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))
 SCENARIO = """\
 scenario: a switch without a querier
@@ -69,13 +67,18 @@ def test_the_workflows_use_only_existing_inputs(workflow):
 
 
 def test_the_change_workflow_uses_only_existing_inputs():
-    assert set(used_by(GITHUB_CHANGE["jobs"]["check"])) <= set(ACTION["inputs"])
+    assert set(used_by({"steps": CHANGE_STEPS})) <= set(ACTION["inputs"])
+
+
+def test_page_names_every_input_of_the_action():
+    listed = re.search(r"`action.yml` describes the inputs (.*)", PAGE)[1]
+    assert re.findall(r"`(.+?)`", listed) == list(ACTION["inputs"])
 
 
 @pytest.mark.slow
 def test_documented_commands_are_accepted(run):
     commands = set(re.findall(r"pytest scenarios/[^\n'`|]*", PAGE))
-    assert len(commands) == 5
+    assert len(commands) == 4
     for command in commands:
         ran = run(f"{command} --collect-only -q", CI_NODE_INDEX="1", CI_NODE_TOTAL="1")
         assert re.search(r"\b[12](/2)? tests collected", ran.stdout), (command, ran.stdout)
@@ -365,8 +368,7 @@ def test_cache_keys_change_with_their_inputs(checkout, change, changed_keys):
 
 @pytest.mark.slow
 def test_gitlab_job_keeps_the_exit_code_and_replaces_an_outdated_kernel(checkout, tmp_path):
-    job = CACHED_GITLAB["multicast"]
-    script = "\n".join(job["script"]).replace("backend=auto", "backend=model")
+    script = "\n".join(CACHED_GITLAB["script"]).replace("pytest ", "pytest --harness-backend=model ")
     builds = []
 
     for number, version in enumerate(("1", "1", "2")):
@@ -376,8 +378,8 @@ def test_gitlab_job_keeps_the_exit_code_and_replaces_an_outdated_kernel(checkout
         builds.append((tmp_path / "builds").stat().st_size)
 
     assert builds == [1, 1, 2]
-    assert job["cache"]["when"] == "always"
-    assert len(list(tmp_path.glob(f"{job['cache']['paths'][0]}kernel/*"))) == 1
+    assert CACHED_GITLAB["cache"]["when"] == "always"
+    assert len(list(tmp_path.glob(f"{CACHED_GITLAB['cache']['paths'][0]}kernel/*"))) == 1
 
 
 @pytest.mark.slow
@@ -411,12 +413,8 @@ def test_restore_builds_and_caches_nothing_if_the_kernel_wheel_is_installed(
 
 
 @pytest.mark.lab
-@pytest.mark.parametrize(
-    "command",
-    [PYTHON_GITHUB["jobs"]["tests"]["steps"][-2]["run"], PYTHON_GITLAB["programs"]["script"][-1]],
-    ids=["github", "gitlab"],
-)
-def test_jobs_run_python_tests_in_virtual_time_and_fail_without_a_kernel(tmp_path, request, command):
+def test_steps_run_python_tests_in_virtual_time_and_fail_without_a_kernel(tmp_path, request):
+    command = PYTHON_STEPS[-2]["run"]
     try:
         kernel_cache.find()
     except HostError as error:
@@ -471,14 +469,12 @@ def test_three_github_shards_run_everything_once(run, tmp_path):
 
 @pytest.mark.slow
 def test_three_gitlab_shards_run_everything_once(run, tmp_path):
-    first, jobs, last = (SHARDED_GITLAB[name]["script"][-1] for name in ("durations", "multicast", "report"))
-    assert run(first).returncode == 0
-    for number in range(1, SHARDED_GITLAB["multicast"]["parallel"] + 1):
-        total = str(SHARDED_GITLAB["multicast"]["parallel"])
+    total, jobs, last = re.search(r"set `parallel: (\d+)`, and run `(.+?)`.\nThen run `(.+?)`", PAGE).groups()
+    for number in range(1, int(total) + 1):
         run(f"{jobs} --harness-backend model", CI_NODE_INDEX=str(number), CI_NODE_TOTAL=total)
     merged = run(last)
     assert (merged.returncode, merged.stderr) == (1, "1 passed, 1 failed\n")
-    for kept in (*SHARDED_GITLAB["report"]["artifacts"]["paths"], "runs/junit.xml", "durations.json"):
+    for kept in ("runs/report.html", "runs/junit.xml", "durations.json"):
         assert (tmp_path / kept).stat().st_size
 
 
