@@ -171,7 +171,7 @@ def test_every_command_of_the_readme_has_a_case() -> None:
         return re.sub(f" -q| --no-lab| {MODEL}", "", command)
 
     covered = {without_options(command) for case in CASES.values() for command in case}
-    # The Python test needs a lab, so tests/lab/bundled/test_tutorial.py compares its output.
+    # The Python test needs a lab, so tests/unit/docs/test_readme.py compares its output.
     covered |= {"mcast examples --copy python-cluster", "pytest test_cluster.py"}
     assert set(map(without_options, commands("README.md", "command"))) <= covered
 

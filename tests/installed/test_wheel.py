@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ import pytest
 from _mcast.engine.netns import NetnsBackend
 from _mcast.errors import ExitCode, HostError
 from multicast_harness.shipped import PACKAGES, PRIVATE_PACKAGES
-from support.processes.transcripts import save_files
+from support.processes.transcripts import follow, save_files
 from tests.installed.conftest import ROOT, Installed
 
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("one environment with the wheel")]
@@ -112,6 +113,14 @@ def test_first_readme_scenario_passes_under_pytest(installed: Installed, first_s
     ran = installed("pytest", "--harness-require", first_scenario)
     assert ran.returncode == 0, ran.stdout + ran.stderr
     assert "2 passed" in ran.stdout
+
+
+def test_readme_commands_without_a_lab_print_their_transcripts(
+    environment: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys, "executable", str(environment / "bin" / "python"))  # selects mcast and pytest
+    monkeypatch.delenv("PYTHONPATH", raising=False)
+    assert follow("README.md", tmp_path, with_labs=False) == [0, 1, 0, 1, 0]
 
 
 def test_readme_fault_is_diagnosed_from_the_bundled_example(installed: Installed, tmp_path: Path) -> None:

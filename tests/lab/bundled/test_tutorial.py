@@ -11,7 +11,6 @@ from support.scenarios.booted_sites import write_site
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 
 EXIT_CODES = {
-    "README.md": [0, 0, 1, 0, 0, 0, 1, 0],
     "docs/guides/tutorial.md": [1, 0],
     "docs/guides/diagnosing.md": [0, 1, 0],
     "docs/guides/rehearsing.md": [0, 1, 0, 1],
@@ -33,7 +32,7 @@ def _boot_tools(kernel, tmp_path_factory):
 
 @pytest.mark.parametrize("page", EXIT_CODES)
 def test_transcripts_match_output_of_labs(page, tmp_path, request):
-    if page in {"README.md", "docs/guides/rehearsing.md", "docs/guides/testing-programs.md"}:
+    if page in {"docs/guides/rehearsing.md", "docs/guides/testing-programs.md"}:
         request.getfixturevalue("kernel")
     exit_codes = follow(page, tmp_path, with_labs=True, until_last_lab=page in PAGES_WITH_LATER_COMMANDS)
     assert exit_codes == EXIT_CODES[page]

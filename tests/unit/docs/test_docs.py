@@ -22,7 +22,7 @@ from _mcast_site.probes import listen, omping_arguments
 ROOT = Path(__file__).parents[3]
 DOCUMENTS = [
     ROOT / "README.md",
-    ROOT / "docs/README.md",
+    *sorted(ROOT.glob("docs/*.md")),
     ROOT / "ARCHITECTURE.md",
     ROOT / "CONTRIBUTING.md",
     ROOT / "SECURITY.md",

@@ -12,14 +12,13 @@ from support.processes.transcripts import follow, matches
 pytestmark = pytest.mark.usefixtures("warm_python")
 
 EXIT_CODES = {
-    "README.md": [0, 1, 0, 0, 1],
-    "docs/guides/check-change.md": [0, 0, 0, 1],
+    "docs/guides/check-change.md": [0, 0, 0, 1, 0, 1],
     "docs/guides/reports.md": [1, 0, 0, 0, 0],
     "docs/guides/proxmox-ve.md": [0, 0, 1, 0, 0, 0, 0, 0, 0],
-    "docs/guides/check-change.md": [0, 1],
-    "docs/guides/troubleshooting.md": [0, 7, 1, 0, 0],
-    "docs/guides/tutorial.md": [1, 0, 7, 0, 0],
+    "docs/guides/troubleshooting.md": [1, 0, 0],
+    "docs/guides/tutorial.md": [1, 0],
     "docs/guides/varying.md": [0, 1, 1],
+    "docs/results.md": [7],
 }
 
 
