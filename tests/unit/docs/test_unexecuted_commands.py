@@ -12,15 +12,11 @@ from support.processes.transcripts import EXIT_CODES_WITH_BARE_COMMANDS, command
 ROOT = Path(__file__).parents[3]
 PAGES = ["README.md", *sorted(f"docs/guides/{page.name}" for page in ROOT.glob("docs/guides/*.md"))]
 NOT_FOLLOWED = {
-    "docs/guides/images.md": "prepares an image, which takes minutes",
     "docs/guides/ci.md": "needs a CI service or a container engine",
-    "docs/guides/diagnosing.md": "needs real nodes and switches",
     "docs/guides/images.md": "prepares an image, which takes minutes",
     "docs/guides/live-tools.md": "needs a real network",
     "docs/guides/labs.md": "runs mn, which cleans up the whole host after a failure",
-    "docs/guides/labs.md": "is an interactive session",
     "docs/guides/real-switches.md": "needs a real switch",
-    "docs/guides/labs.md": "builds a kernel",
 }
 """The reason why no test follows each of these pages. ``NOT_RUN`` has the exceptions on other pages."""
 COMMAND = re.compile(r"^(?: {4})?(?:\$ )?mcast ([a-z-]+)([^#|&;\n]*)", re.MULTILINE)
