@@ -3,6 +3,10 @@
 Labs wait more than they compute, so they start first, and the other tests run beside them at a lower
 priority. A test marked ``alone`` fills the kernel's per-CPU packet queue, which all labs share, so no other
 lab runs at the same time.
+
+``make test`` uses one worker per core and one more, and ``make test-all`` about two per core. Tests that
+share an expensive fixture or a pool of labs belong in one ``xdist_group``. Tests without the marker ``lab``
+are grouped by module automatically.
 """
 
 from __future__ import annotations

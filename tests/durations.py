@@ -5,6 +5,9 @@
 
 The second command updates ``durations.txt`` for the modules in the recordings, and prints the most expensive
 test functions. A recording has one JSON object per line, with the fields of ``Measurement``.
+
+When ``make test`` becomes slower, run ``make durations`` and commit that file. After the CI run for a
+release, the recording ``.harness/ci-durations.jsonl`` updates the file without another run.
 """
 
 from __future__ import annotations

@@ -3,6 +3,10 @@
 The tests of a package are its mirrored folder in ``tests/unit``, or that of the nearest enclosing package,
 and the entries in ``packages.txt``. A name such as ``cli`` selects that part of both private packages.
 ``make test-package`` passes them to pytest.
+
+Test files are named after behaviours, so most modules have no test file of the same name. The argument can
+also be the file path or the import path of a module. The selection omits the tests that use a package only
+indirectly. Add a new package or test folder to the table if ``test_package_selection.py`` reports it.
 """
 
 from __future__ import annotations

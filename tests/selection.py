@@ -4,6 +4,14 @@
 - ``remaining`` has the tests that are marked ``slow`` or ``lab``, use one of ``SLOW_FIXTURES``, or are listed
   in ``durations.txt``.
 - ``quick`` has all other tests. The marker ``quick`` and ``command_tests.txt`` override the previous rule.
+
+Plain ``pytest`` runs all parts, and ``pytest --part=PART --collect-only -q`` lists the tests of one part. A
+quick test may need only what ``make set-up`` installs as root.
+
+A sweep checks one property with many seeds, layouts or scenarios. ``sweep(N)`` keeps a fixed pseudo-random
+slice of N cases in CI, and ``sweep(N, per="kind")`` keeps N cases for each value of that parameter. On a
+single parameter, ``sweep(0)`` keeps a longer form of a test out of CI. Do not slice regression cases that
+each check a different behaviour, such as guards against false passes.
 """
 
 from __future__ import annotations

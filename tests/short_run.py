@@ -8,6 +8,9 @@
 
 The selection takes whole modules, because the tests of a module share expensive fixtures. A test with the
 marker ``release`` is always deferred.
+
+The selection ignores which source files have changed. ``make test-all ARGS="--part=remaining --short"`` runs
+it. A shallow clone lacks the last release, so no module is deferred there.
 """
 
 from __future__ import annotations

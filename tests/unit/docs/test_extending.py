@@ -26,12 +26,38 @@ FAILING_SCENARIO = re.search(
     re.DOTALL | re.MULTILINE,
 )
 
+SOURCES = (ROOT / "harness/_mcast", ROOT / "harness/_mcast_site", ROOT)
+PLACEHOLDER = re.compile(r"NAME|VENDOR")
+
+
+def locate(path: str) -> Path | None:
+    """Return the file or folder that the page means by a path."""
+    return next((source / path for source in SOURCES if (source / path).exists()), None)
+
 
 def code(heading: str) -> str:
     """Return the first Python example below a heading."""
     found = re.search(rf"^## {heading}\n.*?^```python\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
     assert found, heading
     return found[1]
+
+
+def test_paths_exist() -> None:
+    paths = [PLACEHOLDER.split(path)[0] for path in re.findall(r"`(\w+/[\w./-]*)`", PAGE)]
+
+    assert len(paths) > 30
+    assert [path for path in paths if locate(path) is None] == []
+
+
+def test_names_are_defined_in_their_modules() -> None:
+    named = re.findall(r"`([\w/]+\.py)` \(`(\w+)`\)", PAGE)
+
+    assert len(named) >= 10
+    for path, name in named:
+        module = locate(path)
+        assert module, path
+        text = module.read_text(encoding="utf-8")
+        assert re.search(rf"^(?:(?:def|class) {name}\b|{name}\b.* =)", text, re.MULTILINE), (path, name)
 
 
 def test_the_command_templates_are_valid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

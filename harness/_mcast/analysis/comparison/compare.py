@@ -2,7 +2,7 @@
 
 Differences that randomness explains are ignored (see ``Tolerance``, ``Limits`` and ``RandomImpairments``).
 Differences that the test host could have caused are reported as doubts. See
-docs/internals/decisions/0010-comparison.md.
+docs/reference/limits.md.
 """
 
 from __future__ import annotations

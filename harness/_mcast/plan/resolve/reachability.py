@@ -1,8 +1,7 @@
 """Breadth-first search over connected switches, segments or interfaces.
 
 This is the only graph search that the planner implements itself. The search runs in every prediction, and
-importing networkx takes longer than predicting a small network
-(docs/internals/decisions/0005-dependencies.md). This module is pure.
+importing networkx takes longer than predicting a small network. This module is pure.
 """
 
 from __future__ import annotations

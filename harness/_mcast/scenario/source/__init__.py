@@ -3,6 +3,10 @@
 This is the lowest layer for all user-written files. It handles YAML 1.2, files and positions, and has no
 knowledge of networks. Code that finds an invalid value calls :func:`find` to locate it. The only dependency
 is PyYAML.
+
+ruamel.yaml is not used, because it is much slower and its preservation of comments would help only a
+re-import. In return, the project maintains its own loader and editor, and translates the error messages of
+libyaml.
 """
 
 from __future__ import annotations

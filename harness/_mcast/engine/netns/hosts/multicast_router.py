@@ -2,6 +2,11 @@
 
 The kernel forwards wherever it can. Many kernels lack CONFIG_IP_MROUTE, and the lab then forwards the frames
 itself. Unicast is always routed by the kernel (see ``Fabric``).
+
+Only the kernel applies all of a router's firewall rules. The lab programs its routes in advance, because the
+kernel queues only four packets for a missing entry. The substitute shares its evaluator with the model and
+the explanations. It ends a run only when a datagram meets a rule that it cannot apply, because most rule sets
+have NAT rules and rate limits that no multicast reaches.
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """Apply link impairments in a lab.
 
 Packet loss is implemented with nftables rules. All other impairments are implemented by a userspace relay.
+
+netem is not used, because many machines lack it and it needs a separate classifier. The relay also serves
+virtual time, so that all backends share one definition of each impairment. If a user sets a relayed link down
+with ``ip link``, the far end keeps its carrier.
 """
 
 from __future__ import annotations

@@ -1,6 +1,11 @@
 """The kernel devices of one live port: a bridge that separates its VLANs, and a bond if it is a port-channel.
 
 The devices are edited in place, so a change does not disturb the members and VLANs that it leaves alone.
+
+Kernel devices give every kind of switch tags and LACP without a change to its data plane. An emulated LACP
+would not serve Linux bridges or Open vSwitch, and parsing a host's commands would miss the changes that its
+programs make. However, a Linux bond uses a member without a partner, so the lab has to disconnect such a
+port. The lab also has to poll the LACP state, and cannot accelerate LACP.
 """
 
 from __future__ import annotations

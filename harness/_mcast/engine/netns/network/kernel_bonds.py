@@ -1,6 +1,10 @@
 """Operate the bonds of a plan that a lab has built from the kernel's bonding driver.
 
 The driver selects the members itself, so the lab skips the predicted failovers and records the real ones.
+
+A lab that only replayed the predictions would agree with the model even where both are wrong. Kernel bonds
+are not required, because that would exclude higher speeds and hosts without the driver. The model omits
+transmit balancing, which would need the load of each member.
 """
 
 from __future__ import annotations

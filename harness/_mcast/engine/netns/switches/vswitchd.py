@@ -9,6 +9,10 @@ ageing, including timers that Open vSwitch has no setting for.
 Nothing outlives the parent process. The kernel kills the daemons when the parent exits (PR_SET_PDEATHSIG).
 The daemons' files are in an anonymous directory. A switch removes them as soon as all connections are
 established. This module contains no multicast logic.
+
+A shared daemon would need all ports in one namespace, and the kernel datapath needs a module that many
+kernels lack and that the whole host shares. The cost is 30 MB for each switch, and every frame passes through
+user space.
 """
 
 from __future__ import annotations

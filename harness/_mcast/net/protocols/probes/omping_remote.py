@@ -18,7 +18,7 @@ ALLOWANCE_BYTES = 256
 """The number of bytes by which omping's unicast traffic to a configured peer may exceed the traffic from that
 peer.
 
-The limit prevents traffic amplification (docs/internals/decisions/0014-no-amplification.md).
+The limit prevents traffic amplification.
 """
 
 

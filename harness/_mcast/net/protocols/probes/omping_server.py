@@ -1,9 +1,9 @@
 """The server side of omping, which grants sessions, answers queries and sends stop messages.
 
-The server cannot be used for traffic amplification (docs/internals/decisions/0014-no-amplification.md). A
-configured peer receives no more unicast bytes than it has sent, plus a small constant. Any other address
-receives only a 34-byte stop message, and only in reply to a message at least that long. Those replies share a
-limit of a few per second, and no state is kept for their addresses.
+The server cannot be used for traffic amplification. A configured peer receives no more unicast bytes than it
+has sent, plus a small constant. Any other address receives only a 34-byte stop message, and only in reply to
+a message at least that long. Those replies share a limit of a few per second, and no state is kept for their
+addresses.
 """
 
 from __future__ import annotations

@@ -2,8 +2,8 @@
 
 Both answers echo the request. A client may request longer answers, with the server's version or padded to as
 much as 64 KiB, so an attacker who spoofs a client address could flood a third party. Longer answers are
-therefore rate-limited (docs/internals/decisions/0014-no-amplification.md). In addition, the second answer is
-sent only to multicast addresses, whereas the original sends it to any address with the right suffix.
+therefore rate-limited. In addition, the second answer is sent only to multicast addresses, whereas the
+original sends it to any address with the right suffix.
 """
 
 from __future__ import annotations

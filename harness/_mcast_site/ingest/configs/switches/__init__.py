@@ -4,6 +4,10 @@ The parsers follow these vendor behaviours, besides those in docs/reference/inpu
 
 - The negations of ``filter-unknown-mcast`` and of Huawei's ``multicast drop-unknown`` restore the default,
   which does not always flood.
+- Without a snooping statement, a VLAN does not snoop on Junos with ELS, or on AOS-CX before release 10.16.
+- If the file names its release, a port without VLAN settings is routed on Junos. The same applies on NX-OS,
+  Dell OS9 and AOS-CX if other ports have ``switchport`` or ``no routing``.
+- A port with trunk settings but no mode is an access port on NX-OS and EOS. On IOS, its mode is negotiated.
 - A switch port of NX-OS without ``no shutdown`` is down if a comparable port has that line, the file names
   its release, and no switch port has ``shutdown``.
 - On RouterOS, a port that is in no active bridge is routed, and ``l2mtu`` limits the size of bridged frames.

@@ -1,4 +1,4 @@
-"""omping among peers and strangers that mean harm: it goes on, and amplifies for nobody (decision 14).
+"""omping keeps running among hostile peers and unknown senders, and does not amplify their traffic.
 
 Replies are what a received datagram brought about; what a client asks by its own clock is not one.
 """
