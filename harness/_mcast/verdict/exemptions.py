@@ -2,7 +2,7 @@
 
 For the site tools, an assumption withholds a pass unless a row exempts it, and no row exempts a
 counterexample. The rows list codes and never kinds, so a new code cannot cause a false pass.
-``docs/reference/assumption-codes.md`` repeats the table.
+``make docs`` copies the table and the docstrings of its conditions to ``docs/reference/assumption-codes.md``.
 """
 
 from __future__ import annotations
@@ -61,11 +61,13 @@ class Exemption:
 
 
 def _only_states_completeness(assumption: Assumption, _context: Context) -> bool:
+    """Return whether ``subject`` is "stock-include", "firewalld" or "folder-name"."""
     # A cluster address, bond member or zone that the files use but do not define has its own assumption.
     return assumption.parameter("subject") in {"stock-include", "firewalld", "folder-name"}
 
 
 def _is_stable_or_fault(assumption: Assumption, context: Context) -> bool:
+    """Return whether ``subject`` is not "unstable-ring", or the result is a diagnosis or a replay."""
     # The installed corosync can behave differently in an unstable ring, unless that is the reproduced fault.
     return assumption.parameter("subject") != "unstable-ring" or context.claim in {
         Claim.DIAGNOSIS,
@@ -74,14 +76,17 @@ def _is_stable_or_fault(assumption: Assumption, context: Context) -> bool:
 
 
 def _is_upper_bound(assumption: Assumption, _context: Context) -> bool:
+    """Return whether ``bound`` is "upper"."""
     return assumption.parameter("bound") == "upper"
 
 
 def _is_policy_settled(assumption: Assumption, context: Context) -> bool:
+    """Return whether ``evidence`` is "strong", or no other policy would fence a node."""
     return assumption.parameter("evidence") == "strong" or not context.depends_on_policy
 
 
 def _is_unicast_mlag(assumption: Assumption, context: Context) -> bool:
+    """Return whether the assumption concerns an MLAG pair, and the cluster does not use multicast."""
     # The model fails a port over to the other MLAG peer, but does not model the pair's snooping state.
     # The settings of the domain decide on a failure of the whole peer link, which has its own doubt.
     is_about_mlag = assumption.code is Code.MLAG_PORT or assumption.parameter("subject") == "mlag-domain"
@@ -89,24 +94,27 @@ def _is_unicast_mlag(assumption: Assumption, context: Context) -> bool:
 
 
 def _is_path_change(assumption: Assumption, _context: Context) -> bool:
+    """Return whether ``cause`` is "path-change"."""
     # After a path has changed, plain hosts need less than a second to resolve their neighbours again.
     return assumption.parameter("cause") == "path-change"
 
 
 def _has_no_known_difference(assumption: Assumption, context: Context) -> bool:
+    """Return whether ``subject`` is empty, or is "token-default" and the result is not a change."""
     # The logs or the reproduced symptom test the token timeout, whereas a working site does not.
     is_tested = assumption.parameter("subject") == "token-default" and context.claim is not Claim.CHANGE
     return is_tested or not assumption.parameter("subject")
 
 
 def _is_tool_irrelevant(assumption: Assumption, context: Context) -> bool:
+    """Return whether ``reversed_by`` is empty, unless multicast options matter to an audit."""
     # A bridge's querier may be needed only after a failure, so the working site has not tested it.
     is_untested = context.claim is Claim.AUDIT and assumption.parameter("subject") == "multicast"
     return _is_not_decisive(assumption, context) and not (is_untested and context.uses_multicast)
 
 
 def _is_not_decisive(assumption: Assumption, _context: Context) -> bool:
-    """Return whether an assumption about the input is not known to decide the result."""
+    """Return whether ``reversed_by`` is empty, and ``subject`` is not "key"."""
     # A node with another key cannot join the cluster, but a replica gives all nodes one key.
     has_other_key = assumption.parameter("subject") == "key"
     return not (has_other_key or assumption.parameter("reversed_by"))
@@ -149,6 +157,7 @@ EXEMPTIONS = (
         codes=(Code.FENCING_POLICY,),
         condition=_is_policy_settled,
     ),
+    # Proxmox VE has installed ifupdown2 since release 7, and few sites raise the forward delay.
     Exemption(
         name="usual tool",
         claims=(*_FAILURE_TRIALS, Claim.DIAGNOSIS, Claim.CHANGE),

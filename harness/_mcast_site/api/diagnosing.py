@@ -43,7 +43,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
 
     ``within_s`` limits the processor time for the predictions, and 0 skips the model. If ``lab`` is true and
     the model verifies no fix, the site is restored in a replica. ``lab_within_s`` limits the experiments on
-    it, by default to 300 s in virtual time and 1,200 s otherwise. ``image`` is the source of an image from
+    it, by default to 900 s in virtual time and 1,200 s otherwise. ``image`` is the source of an image from
     which the labs run corosync, in the syntax of ``--image``. The site option ``multicast`` applies only to
     the procedure of the fix and to its later checks.
 

@@ -32,21 +32,21 @@ class BootRecord:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class JournalLine(BootRecord):
-    """A line of a node's journal, without secrets. It is stored only in the node's transcript."""
+    """A line of a node's journal, without secrets. It is stored only in ``journal-<node>.txt``."""
 
     text: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BootFinished(BootRecord):
-    """systemd has finished all jobs of a boot. The first boot has the number 1."""
+    """systemd has finished all jobs of a boot. ``boot`` counts the boots from 1."""
 
     boot: int
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BootError(BootRecord):
-    """An error during or after the boot with the number ``boot``.
+    """An error of a ``unit`` during or after the boot with the number ``boot``.
 
     ``kind`` is the value of a ``BootErrorKind``. ``messages`` are lines of the journal, without secrets.
     """

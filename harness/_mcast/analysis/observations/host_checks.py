@@ -42,6 +42,8 @@ class HostChecked:
     ``incoming`` and ``outgoing`` are the plan's names for the host's interfaces on the stream's path. The
     sender has no incoming interface, and the receiver has no outgoing interface. ``fault`` is "firewall",
     "rp-filter", "route", "ttl" or "membership", or empty if the areas in ``checked`` show no fault.
+    ``finding`` describes the fault, ``remedy`` suggests a fix, and ``is_certain`` is true if the fault
+    certainly drops the datagrams.
     """
 
     at_s: float

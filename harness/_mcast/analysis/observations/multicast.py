@@ -17,10 +17,11 @@ class MulticastRecord:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FlowSeen(MulticastRecord):
-    """``count`` datagrams left or reached an interface from ``first_s`` to ``at_s``, without a long gap.
+    """``count`` datagrams left or reached an ``interface`` from ``first_s`` to ``at_s``, without a long gap.
 
     ``size`` and ``source_port`` describe the last datagram. The last one with a payload of ``max_size`` bytes
-    was seen at ``max_size_s``.
+    was seen at ``max_size_s``. ``outgoing`` is true if the host sent or forwarded them. ``protocol`` is the
+    IP protocol, ``port`` is the UDP port or 0, and ``ttl`` is the TTL or hop limit.
     """
 
     outgoing: bool
@@ -80,8 +81,9 @@ class SocketsSeen(MulticastRecord):
     """The memberships and UDP sockets of a host have changed since the sample at ``previous_s``.
 
     ``groups``, ``interfaces`` and ``filters`` have one item for each membership. A filter has the form used
-    in ``TableUpdate``. The next four fields have one item for each socket. ``missed`` counts the packets so
-    far that are in no ``FlowSeen`` record, because there were too many.
+    in ``TableUpdate``. ``addresses``, ``ports``, ``queued`` (in bytes) and ``drops`` have one item for each
+    socket. ``paused`` is true if a program is paused. ``missed`` counts the packets so far that are in no
+    ``FlowSeen`` record, because there were too many.
     """
 
     previous_s: float = 0.0
@@ -149,7 +151,11 @@ class MulticastFlow:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MulticastState:
-    """The groups that a node has joined, each with its interfaces, and the node's flows so far."""
+    """The groups that a node has ``joined``, each with its interfaces, and the node's flows so far.
+
+    The flows are counted on the interfaces, so ``arrived`` includes datagrams that the firewall then drops.
+    IGMP, PIM, ICMPv6, unicast and broadcast are not counted.
+    """
 
     joined: dict[str, list[str]]
     sent: list[MulticastFlow]

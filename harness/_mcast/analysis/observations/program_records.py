@@ -44,9 +44,11 @@ class ProgramOutput(ProgramRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LogRead(ProgramRecord):
-    """The lab read the end of a log file that matches ``pattern``, or ``problem`` states why it could not.
+    """The lab read the end of the log file ``path``, which matches ``pattern``, or ``problem`` states why it
+    could not.
 
-    A stored record has only the last lines of the text. The run folder has the rest in a separate file.
+    A stored record has only the last lines of the text. The run folder has the rest in a separate file. A
+    later record of the same file replaces this one.
     """
 
     pattern: str

@@ -27,9 +27,8 @@ from .recorder import MemoryStore, RunMonitor
 class Prediction:
     """The predicted result of a plan.
 
-    If the plan was rejected, ``records`` is empty and the outcome has an error. ``events`` counts the
-    simulated events, and ``elapsed_s`` is the simulated time including the network's start-up. Only the model
-    sets these two fields.
+    If the plan was rejected, ``records`` is empty and the outcome has an error. Only the model sets
+    ``events``, which counts the simulated events, and ``elapsed_s``, the simulated time including start-up.
     """
 
     outcome: Outcome

@@ -59,7 +59,7 @@ class ClusterLinkUse(Strict):
             "has the address given in the corosync.conf."
         ),
     )
-    priority: int = Field(1, ge=1, le=255, description="In passive mode, the highest priority is preferred.")
+    priority: int = Field(1, ge=1, le=255, description="Passive mode prefers the highest knet_link_priority.")
     port: int | None = Field(None, ge=1, le=65535, description="Defaults to 5405 plus the link number.")
     ping_interval: Length | None = Field(None, description="Defaults to token / (2 x pong_count).")
     ping_timeout: Length | None = Field(None, description="Defaults to token / pong_count.")
@@ -84,10 +84,10 @@ class KnetKeys(Strict):
     )
     knet_pmtud_interval: Length = Field(30.0, description="The interval between path MTU discoveries.")
     cipher: Literal["none", "aes128", "aes192", "aes256"] = Field(
-        "aes256", description="The crypto_cipher setting of kronosnet."
+        "aes256", description="The crypto_cipher setting. Defaults to aes256, or to none with a config."
     )
     hash: Literal["none", "md5", "sha1", "sha256", "sha384", "sha512"] = Field(
-        "sha256", description="The crypto_hash setting of kronosnet."
+        "sha256", description="The crypto_hash setting. Defaults to sha256, or to none with a config."
     )
 
 
@@ -108,7 +108,7 @@ class QuorumDeviceUse(Strict):
         None, ge=1, description="Defaults to 1 for ffsplit, and to the number of nodes minus 1 for lms."
     )
     port: int = Field(5403, ge=1, le=65535, description="The TCP port of qnetd.")
-    timeout: Length = Field(10.0, description="The timeout from which the heartbeat interval is derived.")
+    timeout: Length = Field(10.0, description="The heartbeat interval is 0.8 times this value.")
     sync_timeout: Length = Field(30.0, description="The time allowed for a vote after a membership change.")
 
 
@@ -130,7 +130,7 @@ class QuorumKeys(Strict):
         AlsoAccepts({"type": ["string", "boolean"]}),
     ] = Field((), description="The half that wins an even split: off, lowest, highest or a list of nodes.")
     allow_downscale: OnOff = Field(
-        False, description="Whether a clean shutdown lowers the expected votes, down to expected_votes."
+        False, description="Whether a clean shutdown lowers the expected votes to the node list's total."
     )
     quorum_device: Annotated[
         QuorumDeviceUse | None, BeforeValidator(_expand_device), AlsoAccepts({"type": ["string", "boolean"]})

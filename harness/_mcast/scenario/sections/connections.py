@@ -20,10 +20,13 @@ class Connections(Strict):
         None, alias="from", description="The sending nodes. Defaults to the receivers."
     )
     protocol: Literal["tcp", "udp", "vrrp"] = Field(description="The IP protocol.")
-    port: int | None = Field(None, ge=1, le=65535, description="The destination port, for TCP and UDP.")
+    port: int | None = Field(None, ge=1, le=65535, description="A TCP or UDP port that no program uses.")
     group: Group | None = Field(None, description="The group for VRRP. Without a group, VRRP uses unicast.")
     size: int | None = Field(
-        None, ge=68, le=16000, description="The size of an IP packet that must cross in each direction."
+        None,
+        ge=68,
+        le=16000,
+        description="The size of an unfragmented UDP packet, or the TCP data in each direction.",
     )
     at: tuple[TimeExpression, ...] = Field(
         (), description="The times of probes in addition to those of the expectations."

@@ -43,7 +43,9 @@ class Fencing(Strict):
         None, description="For pacemaker, the delay before each listed node is fenced (pcmk_delay_base)."
     )
     startup_grace: Length | None = Field(
-        None, description="The time before Pacemaker fences a node that it has never seen (dc-deadtime)."
+        None,
+        description="The time before Pacemaker fences a node that it has never seen (dc-deadtime). Defaults "
+        "to 20 s.",
     )
     tool: Literal["native", "system"] = Field(
         "native",

@@ -79,10 +79,10 @@ class Impairment(Frames):
         None, description="The percentage of frames that are duplicated at random."
     )
     rate: Bandwidth | None = Field(
-        None, description="The bandwidth limit. Traffic above the limit is queued."
+        None, description="The bandwidth, including the Ethernet header. Excess frames are queued."
     )
     queue: int | None = Field(
-        None, ge=64, le=1 << 30, description="The queue size in bytes. Frames that do not fit are dropped."
+        None, ge=64, le=1 << 30, description="The tail-drop queue size in bytes. Defaults to 65536."
     )
     priority: Dscps = Field(
         (), description="The DSCP values, such as cs6 or ef, that have a separate queue with strict priority."

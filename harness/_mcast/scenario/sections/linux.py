@@ -33,7 +33,9 @@ class LinuxState(Strict):
     )
     files: dict[str, _Verbatim] = Field(
         default_factory=dict,
-        description="Files that the host's programs see. Maps a path such as /etc/hosts to its content.",
+        description="Files that the host's programs see. Maps a path to its content: /etc/hosts, "
+        "/etc/hostname, /etc/resolv.conf, /etc/gai.conf, or a file in /etc/corosync, /etc/keepalived, "
+        "/etc/cluster or /etc/pve.",
     )
 
 

@@ -150,10 +150,8 @@ class Nodes(Plugged):
         None,
         ge=1,
         le=2**31 - 1,
-        description=(
-            "The igmp_max_memberships sysctl: the maximum number of IPv4 groups that one socket can join. "
-            "Each stream uses one socket."
-        ),
+        description="The igmp_max_memberships sysctl: the maximum number of IPv4 groups that one socket can "
+        "join. With this key, all groups of a stream share one socket.",
     )
     igmp_max_msf: int | None = Field(
         None,

@@ -60,7 +60,9 @@ class Querier(QuerierTimes):
     """An IGMP querier. Omitted settings are derived from the other settings or taken from the profile."""
 
     address: Address | None = Field(
-        None, description="The source address of the queries. 0.0.0.0 is allowed."
+        None,
+        description="The source address of the queries. With 0.0.0.0, the querier has no address. A Linux "
+        "bridge then queries from 0.0.0.0, whereas a Cisco Catalyst sends no queries.",
     )
     version: Literal[1, 2, 3] | None = Field(None, description="The IGMP version of the queries.")
     ignores_queries: (

@@ -94,9 +94,8 @@ class SnoopingSettings(Strict):
         None,
         ge=1,
         le=10,
-        description=(
-            "The number of queries that follow a leave message. Defaults to the querier's robustness."
-        ),
+        description="The number of queries that follow a leave message. Defaults to the querier's "
+        "robustness. A Linux bridge sends only the first.",
     )
     fast_leave_ports: Names | None = Field(
         None,
@@ -107,10 +106,8 @@ class SnoopingSettings(Strict):
     )
     no_unregistered_ports: Names | None = Field(
         None,
-        description=(
-            "The ports that are excluded when groups without members are flooded. Ports are named as in "
-            "router_ports."
-        ),
+        description="The ports that are excluded when groups without members are flooded. Ports are named "
+        "as in router_ports. A Linux bridge floods no multicast to them, not even queries.",
     )
     static_groups: dict[Group, Names] | None = Field(
         None,
@@ -131,10 +128,8 @@ class SnoopingSettings(Strict):
     )
     source_filtering: OnOff | None = Field(
         None,
-        description=(
-            "Whether forwarding uses the source lists of IGMPv3 and MLDv2. If off, it depends only on the "
-            "group."
-        ),
+        description="Whether forwarding uses the source lists of IGMPv3 and MLDv2. If off, it depends only "
+        'on the group. A Linux bridge filters whenever it uses these versions, so "on" selects them.',
     )
     floods_link_groups: OnOff | None = Field(
         None,
@@ -149,7 +144,8 @@ class SnoopingSettings(Strict):
         None,
         ge=0,
         le=MAX_GROUPS,
-        description="The maximum number of groups on the whole switch, or 0 for no limit.",
+        description="The maximum number of groups on the whole switch, or 0 for no limit. A Linux bridge "
+        "also counts each source, and covers IGMP, MLD and all VLANs together.",
     )
     most_groups_per_port: int | None = Field(
         None, ge=0, le=MAX_GROUPS, description="The maximum number of groups per port, or 0 for no limit."
@@ -238,10 +234,8 @@ class SwitchSettings(SnoopingSettings):
     querier: QuerierSetting | None = Field(None, description="The IGMP querier: on, off, or its settings.")
     storm_control: StormControl | None = Field(
         None,
-        description=(
-            "The multicast packets per second accepted on each port, or on the named ports. Excess "
-            "packets are dropped."
-        ),
+        description="The multicast packets per second accepted on each port, or on the named ports. Excess "
+        "packets are dropped. IGMP and MLD are exempt, except at 0/s.",
     )
     mld: MldSettings | None = Field(
         None,

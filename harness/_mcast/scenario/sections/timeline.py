@@ -125,7 +125,10 @@ class Step(Strict):
     silence: LinkSilence | None = Field(
         None, description="Silently drop frames on a link while both ends stay up, until a restore step."
     )
-    restore: LinkSilence | None = Field(None, description="End the frame loss that a silence step started.")
+    restore: LinkSilence | None = Field(
+        None,
+        description="End the silence that has the same filters. Without filters, end all in that direction.",
+    )
     impair: Impair | None = Field(
         None, description="Impair a link from this time on, in addition to any existing impairments."
     )

@@ -219,7 +219,7 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
         "except_": 'use "except" instead',
     }
 
-    corosync: HostSelection = Field(description="The nodes that run corosync.")
+    corosync: HostSelection = Field(description="The nodes that run corosync, in the order of their IDs.")
     version: Literal[4, 6] = Field(
         4, description="The IP version, used if no group is given. By default, it follows the config."
     )
