@@ -23,7 +23,7 @@ PLUGIN_OPTIONS := $(filter -n% --numprocesses% --html% --reruns%,$(ARGS))
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help set-up kernel kernel-wheel scenarios test test-package test-all durations lint types imports check schema platforms faults vocabulary docs images site bench clean
+.PHONY: help set-up kernel kernel-wheel scenarios test test-package test-all durations lint types imports check schema platforms vocabulary docs images site bench clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-12s %s\n", $$1, $$2}' Makefile
@@ -76,15 +76,11 @@ check: lint types imports test ## Run the lint, types, imports and test targets
 schema: $(STAMP) ## Generate the JSON Schema that editors use
 	@$(BIN)/python -m _mcast.scenario.schema
 
-faults: $(STAMP) ## Generate docs/reference/faults.md from the descriptions in the scenario files
-	@$(BIN)/python -m _mcast.scenario.faults
-
 vocabulary: $(STAMP) ## Generate the list of words that anonymised reports may contain
 	@$(BIN)/python tests/pages/generate_vocabulary.py
 
-docs: $(STAMP) ## Generate the command-line reference, the reference of causes and the benchmark index
-	@$(BIN)/python docs/tools/command_reference.py
-	@$(BIN)/python docs/tools/cause_reference.py
+docs: $(STAMP) ## Update the generated parts of the reference pages, and the benchmark index
+	@$(BIN)/python -m docs.tools.generate
 	@$(BIN)/python -m benchmarks.runner.index
 
 images: $(STAMP) ## Generate the diagrams and screenshots in docs/images (requires Chromium)
@@ -94,8 +90,7 @@ site: $(STAMP) ## Build the documentation as a searchable site in build/site, an
 	@$(BIN)/mkdocs build
 
 platforms: $(STAMP) ## Test every switch platform and regenerate the table in docs/reference/platforms.md
-	@$(BIN)/mcast platforms --markdown $(ARGS) >.platforms && sed -i '/^|/d' docs/reference/platforms.md && cat .platforms >>docs/reference/platforms.md; \
-		ended=$$?; rm -f .platforms; exit $$ended
+	@$(BIN)/python -m docs.tools.platform_reference $(ARGS)
 
 bench: $(STAMP) ## Run the benchmarks that need no outside data (see benchmarks/README.md)
 	@$(BIN)/python -m benchmarks.runner $(ARGS)

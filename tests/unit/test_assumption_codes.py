@@ -15,7 +15,7 @@ from _mcast.plan.build import build_all
 from _mcast.reporting.html.assumptions import anonymized, for_customer
 
 SOURCE = Path(__file__).parents[2] / "harness"
-REFERENCE = Path(__file__).parents[2] / "docs/results.md"
+REFERENCE = Path(__file__).parents[2] / "docs/reference/assumption-codes.md"
 SCENARIO = """\
 scenario: A switch with unverified defaults
 source: a test
@@ -55,12 +55,12 @@ def test_source_creates_every_assumption_with_a_code():
     assert found == []
 
 
-def test_reference_lists_every_code_under_its_kind():
+def test_reference_describes_every_code_under_its_kind():
     rows = []
-    for section in REFERENCE.read_text(encoding="utf-8").split("\n### Kind ")[1:]:
-        kind = section.split("`")[1]
-        for cell in re.findall(r"(?m)^\| (`.+?`) \|", section):
-            rows += [(code, kind) for code in re.findall(r"`(.+?)`", cell)]
+    for kind, section in re.findall(
+        r"(?ms)^### ([a-z-]+)$(.*?)(?=^#)", REFERENCE.read_text(encoding="utf-8")
+    ):
+        rows += [(code, kind) for code in re.findall(r"(?m)^\| `(.+?)` \| \S.* \|$", section)]
     of_any_kind = {AssumptionCode.UNSPECIFIED, AssumptionCode.TRUNCATED}
     assert dict(rows) == {code.value: code.kind.value for code in AssumptionCode if code not in of_any_kind}
 

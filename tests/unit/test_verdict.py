@@ -82,7 +82,7 @@ def test_assumption_that_is_known_to_be_decisive_withholds_the_pass_of_a_change(
 def test_reference_repeats_the_table():
     text = (ROOT / "docs/reference/assumption-codes.md").read_text(encoding="utf-8")
     documented = {}
-    for name, claims, codes in re.findall(r"(?m)^\| \*\*(.+?)\.\*\*.*? \| (.+?) \| (`.+) \|$", text):
+    for name, claims, codes in re.findall(r"(?m)^\| (\w[^|]*) \| ([^|]+) \|[^|]*\| (`.+) \|$", text):
         documented[name.lower()] = set(claims.split(", ")), set(re.findall(r"`(.+?)`", codes))
     assert documented == {row.name.lower(): (set(row.claims), set(row.codes)) for row in EXEMPTIONS}
 

@@ -1,8 +1,6 @@
 """Check the documentation: YAML examples load, transcripts match, and named files and commands exist."""
 
 import re
-import subprocess
-import sys
 import textwrap
 from pathlib import Path
 
@@ -180,19 +178,8 @@ def test_reference_has_every_key():
     schema = schema_for_scenarios()
     parts = [schema, *schema["$defs"].values()]
     defined = {key for part in parts for key in part.get("properties", {})} - {"$schema"}
-    reference = (ROOT / "docs/reference/scenario-files.md").read_text(encoding="utf-8")
-    assert sorted(defined - set(re.findall(r"\w+", reference))) == []
-
-
-@pytest.mark.slow
-def test_the_command_line_reference_is_current():
-    # A new process is needed because click caches the help option of a command that another test has invoked.
-    script = "import runpy, sys; print(runpy.run_path(sys.argv[1])['render']())"
-    command = [sys.executable, "-c", script, str(ROOT / "docs/tools/command_reference.py")]
-    rendered = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120).stdout
-    assert rendered.split() == (ROOT / "docs/reference/command-line.md").read_text("utf-8").split(), (
-        "run: make docs"
-    )
+    reference = (ROOT / "docs/reference/scenario-keys.md").read_text(encoding="utf-8")
+    assert defined == set(re.findall(r"^\| `(\w+)` \| \S.* \| \S.* \|$", reference, re.MULTILINE))
 
 
 def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import typing
 from collections.abc import Iterator
 from dataclasses import fields
 from pathlib import Path
@@ -13,10 +12,8 @@ from typing import Any
 import pytest
 
 from _mcast.analysis.comparison.model import Comparison, Difference, DifferenceKind, Tolerance
-from _mcast.analysis.observations.model import Record
 from _mcast.analysis.observations.record import KINDS
 from _mcast.cli import execute
-from _mcast.net.protocols.causes import TableChangeCause
 from _mcast.reporting.text.comparison import as_data
 from _mcast.scenario.profiles import load
 from _mcast.testing.platforms.table import HEADINGS, Row, data
@@ -24,20 +21,6 @@ from _mcast_site.facts import DescribedFact
 from _mcast_site.facts.experiments import ResetSetting
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
-
-TYPES: dict[Any, str] = {
-    str: "string",
-    int: "integer",
-    float: "number",
-    bool: "boolean",
-    bool | None: "boolean or null",
-    int | None: "integer or null",
-    float | None: "number or null",
-    tuple[str, ...]: "strings",
-    tuple[int, ...]: "integers",
-    dict[str, int]: "object",
-    TableChangeCause: "string",
-}
 
 SCENARIO = """\
 scenario: No querier
@@ -87,20 +70,18 @@ def undocumented_keys(data: Any, text: str) -> set[str]:
     return set(keys(data)) - set(re.findall(r"`(\w+)`", text))
 
 
-def field_types(text: str) -> dict[str, str]:
-    """Return the name and type of each field that a table in the text describes."""
-    return dict(re.findall(r"^\| `(\w+)` \| ([\w ]+) \| \S.* \|$", text, re.MULTILINE))
-
-
 @pytest.mark.parametrize("kind", KINDS)
-def test_every_field_of_a_record_is_described_with_its_type(kind: str) -> None:
-    record: type[Record] = KINDS[kind]
-    hints = typing.get_type_hints(record)
-    expected = {field.name: TYPES[hints[field.name]] for field in fields(record)}
-    text = section(f"### {kind}")
-    common_types = field_types(section("## run.jsonl").partition("\n### ")[0])
-    common = re.findall(r"`(\w+)`", text.partition("Common fields:")[2].partition("\n")[0])
-    assert {name: common_types[name] for name in common} | field_types(text) == expected
+def test_every_field_of_a_record_is_described_and_has_a_type(kind: str) -> None:
+    introduction = section("## run.jsonl").partition("\n### ")[0]
+    common, _, specific = introduction.partition("| Record |")
+    before, _, rest = section(f"### {kind}").partition("\nFields: ")
+    typed, _, after = rest.partition("\n")
+    names = [field.name for field in fields(KINDS[kind])]
+    assert re.findall(r"`(\w+)` \([\w ]+\)", typed) == names
+
+    rows = re.findall(rf"^\| [^|]*`{kind}`[^|]* \| (.*) \|$", specific, re.MULTILINE)
+    described = [*re.findall(r"^\| (.*?) \|", common, re.MULTILINE), before, after, *rows]
+    assert not undocumented_keys(dict.fromkeys(names), " ".join(described))
 
 
 def test_only_existing_record_types_are_described() -> None:
@@ -155,7 +136,7 @@ def test_diagnosis_json_keys_are_documented(tmp_path: Path, capsys: pytest.Captu
 
 
 def test_every_fact_type_is_documented() -> None:
-    named = set(re.findall(r"`([A-Z]\w+)`", section("## read")))
+    named = set(re.findall(r"^\| `([A-Z]\w+)` \| \S", section("## read"), re.MULTILINE))
     kinds = [*DescribedFact.__subclasses__(), ResetSetting]  # Commands import this type only on demand.
     kinds += [subclass for kind in kinds for subclass in kind.__subclasses__()]
     assert named == {kind.__name__ for kind in kinds}

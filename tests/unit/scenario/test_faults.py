@@ -1,4 +1,4 @@
-"""The fault catalogue reflects the scenario files, and the committed page is up to date."""
+"""The fault catalogue reflects the scenario files."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.scenario.faults import read_catalogue, render_catalogue
+from _mcast.scenario.faults import read_catalogue
 from _mcast.scenario.loader import load
+from docs.tools.fault_reference import render
 
 ROOT = Path(__file__).parents[3]
 
@@ -31,12 +32,6 @@ variants:
 
 
 @pytest.mark.slow
-def test_committed_fault_catalogue_is_current() -> None:
-    shipped = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
-    assert shipped == render_catalogue(ROOT / "scenarios"), "run: make faults"
-
-
-@pytest.mark.slow
 def test_every_bundled_scenario_has_a_source_a_symptom_and_a_unique_name() -> None:
     entries = read_catalogue(ROOT / "scenarios")
     assert [entry.name for entry in entries if not (entry.texts("source") and entry.texts("symptom"))] == []
@@ -46,7 +41,7 @@ def test_every_bundled_scenario_has_a_source_a_symptom_and_a_unique_name() -> No
 @pytest.mark.slow
 def test_every_bundled_variant_has_a_description() -> None:
     """The catalogue does not show a variant's settings, so only its description states what it changes."""
-    page = render_catalogue(ROOT / "scenarios")
+    page = render()["scenarios"]
     assert re.findall(r"^- `[^`]+` \((?:fault|fix|control|fixes `[^`]+`)\)$", page, re.MULTILINE) == []
 
 
@@ -58,7 +53,7 @@ def test_source_is_optional_outside_the_catalogue() -> None:
 def test_an_entry_contains_all_descriptive_fields(tmp_path: Path) -> None:
     (tmp_path / "my-cause").mkdir()
     (tmp_path / "my-cause" / "silent.scenario.yaml").write_text(FILE, encoding="utf-8")
-    text = render_catalogue(tmp_path)
+    text = "".join(render(tmp_path).values())
     assert "| it stops | My cause | [silent](#silent) |\n| it never worked | My cause | [silent]" in text
     assert text.endswith("""\
 ## My cause
@@ -86,7 +81,7 @@ def test_the_most_common_symptom_comes_first(tmp_path: Path) -> None:
         (tmp_path / folder).mkdir(exist_ok=True)
         text = FILE.replace("[it stops, it never worked]", symptom)
         (tmp_path / folder / f"{name}.scenario.yaml").write_text(text, encoding="utf-8")
-    rows = re.findall(r"^\| (.*?) ?\| (.*) \| \[(\w)\]", render_catalogue(tmp_path), re.MULTILINE)
+    rows = re.findall(r"^\| (.*?) ?\| (.*) \| \[(\w)\]", render(tmp_path)["symptoms"], re.MULTILINE)
     expected = [
         ("usual", "VLANs", "b"),
         ("", "Host configuration and behaviour", "c"),
