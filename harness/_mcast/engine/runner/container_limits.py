@@ -1,4 +1,8 @@
-"""The assumptions about the parts of a container engine that a lab lacks, for the images that need them."""
+"""The assumptions about the parts of a container engine that a lab lacks, for the images that need them.
+
+Some differences have no assumption. Without root, every user of an image has the caller's access to the
+shared folders, and set-user-ID bits and supplementary groups have no effect.
+"""
 
 from __future__ import annotations
 

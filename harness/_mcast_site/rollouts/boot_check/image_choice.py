@@ -1,4 +1,9 @@
-"""Choose the release and the packages of the image from which the hosts of a site boot."""
+"""Choose the release and the packages of the image from which the hosts of a site boot.
+
+The release comes from /etc/debian_version, /etc/os-release, the output of pveversion or the apt sources, in
+that order. If it is unknown, a change to /etc/sysctl.conf is unverified, because Debian 13 reads that file
+only through a link in /etc/sysctl.d.
+"""
 
 from __future__ import annotations
 

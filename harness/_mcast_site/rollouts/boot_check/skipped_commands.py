@@ -1,4 +1,9 @@
-"""Report the commands that a change affects, and that the booted hosts have not run."""
+"""Report the commands that a change affects, and that the booted hosts have not run.
+
+An unknown program, even ``cp``, must run unless it only supplies a value in ``$(...)``. An assignment must
+run if such a command uses its variable. A changed unit counts as skipped if its ``ExecCondition`` or a new
+condition fails in the lab.
+"""
 
 from __future__ import annotations
 

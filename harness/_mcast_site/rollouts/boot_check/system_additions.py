@@ -1,6 +1,13 @@
 """Add the parts of a host's system that neither its files nor Debian's image contain.
 
 The settings of Proxmox VE are those of its packages pve-manager, pve-cluster, pve-firewall and ifupdown2.
+
+As on Proxmox VE, ifupdown2 allows several VLAN-aware bridges, and a bridge takes the MAC address of its port.
+The scripts if-up.d/mtu and if-up.d/bridgevlanport do not run. Nor do leftovers such as ``*.dpkg-old``,
+although builds before June 2024 still run them. The host's own files override these additions.
+
+The firewall's rules are appended to INPUT and OUTPUT after the network has started, and are restored once
+after 10 s. Established connections therefore also pass any later rules.
 """
 
 from __future__ import annotations

@@ -4,6 +4,10 @@ Process 1 begins as a placeholder that only collects orphans, so that other prog
 image's command. The placeholder later executes that command, or the init system of a booted node. When
 process 1 exits, the kernel kills all other processes, and the node needs a new container. Its files remain in
 the sandbox, which the caller must have entered.
+
+The placeholder is named ``mcast-init``. Lines that are written to its output count for every background
+program of the node. A command that starts after an ``install`` step does not see the programs that run beside
+the old placeholder.
 """
 
 from __future__ import annotations

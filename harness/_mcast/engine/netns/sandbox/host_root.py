@@ -3,6 +3,10 @@
 The new root starts without any of the host's mounts, and only the shared paths and the kernel's folders are
 attached as they are. Every other part becomes the lower layer of an overlay, or else is attached read-only.
 An overlay does not include the mounts below it, so a mount that this module misses is invisible.
+
+Without root, the kernel rejects an overlay of a folder that has mounts below it. Such a folder has the
+entries that existed when the node was first used, and its large files are read-only. An entry of an emptied
+folder stays as a private copy if it contains a shared path, Python or a directory in PATH.
 """
 
 from __future__ import annotations

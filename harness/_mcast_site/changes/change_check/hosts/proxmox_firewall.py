@@ -1,4 +1,8 @@
-"""Compare the firewalls of Proxmox VE nodes and guests before and after a change."""
+"""Compare the firewalls of Proxmox VE nodes and guests before and after a change.
+
+With ``nftables: 1``, a node has the default rules of proxmox-firewall, which is assumed to parse the files
+like pve-firewall. Both firewalls are assumed to filter every guest interface.
+"""
 
 from __future__ import annotations
 
