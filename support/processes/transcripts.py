@@ -23,6 +23,7 @@ NOT_RUN = {
     r"\b(?:ssh|scp) ": "needs real nodes or switches",
     r"mcast-\*\.tar\.gz": "reads the archives of real nodes",
     r"\bpip install ": "installs packages; tests/installed installs the wheel instead",
+    r"^pytest test_failover\.py": "needs keepalived; tests/lab/programs/test_manual_examples.py runs it",
     r"^make ": "runs this test suite or the bundled scenarios, as CI does",
 }
 """The commands that ``follow`` never runs, each with its reason."""
@@ -30,7 +31,7 @@ EXIT_CODES_WITH_BARE_COMMANDS = {
     "docs/guides/check-change.md": [0, 0, 0, 1, 1, 0, 1, 1, 1],
     "docs/guides/diagnosing.md": [0, 1, 1, 0, 0, 0, 1, 1, 7],
     "docs/guides/rehearsing.md": [0, 1, 0, 1, 1, 1, 0, 1, 0],
-    "docs/guides/testing-programs.md": [0, 0, 0, 1, 0, 0, 0, 0],
+    "docs/guides/testing-programs.md": [0, 0, 1, 0, 0, 0, 0],
 }
 """The pages with commands that lack a prompt. They are too slow for CI, so ``make test-all`` runs them."""
 _NEEDS_LAB = re.compile(
