@@ -15,10 +15,7 @@ from typing import Any, Self
 from .text import split_at_nodes
 
 MAX_SHOWN = 6
-"""The maximum number of assumptions that a summary prints.
-
-A longer list would hide the important assumptions.
-"""
+"""The maximum number of assumptions that a summary prints. A longer list would hide the important ones."""
 
 
 class AssumptionKind(StrEnum):
