@@ -101,3 +101,19 @@ def test_ignored_access_list_withholds_the_pass_only_on_a_port_in_use(tmp_path, 
     site.substitute("sw2.cfg", " 10 deny udp", " 5 permit tcp any any established\n 10 deny udp")
 
     assert predict(import_site(site))[0] == exit_code
+
+
+@pytest.mark.parametrize(
+    ("last_entry", "exit_code"), [("", ExitCode.UNVERIFIED), (" seq 20 permit ip any any\n", ExitCode.FAILED)]
+)
+def test_access_list_with_an_unknown_final_action_withholds_the_pass(tmp_path, last_entry, exit_code):
+    switch = "! Version 10.5.2.0\nhostname sw1\ninterface vlan533\n no shutdown\n"
+    switch += f"ip access-list EDGE\n seq 10 deny udp any any range 5410 5422\n{last_entry}"
+    for number in (1, 2, 3):
+        switch += f"interface ethernet1/1/{number}\n description ha-db{number} eno1\n no shutdown\n"
+        switch += " switchport access vlan 533\n ip access-group EDGE in\n"
+    site = Files(tmp_path / "site")
+    site.write("sw1.cfg", switch)
+    shutil.copy(REPOSITORY / "examples/support-case/corosync.conf", site.folder)
+
+    assert predict(import_site(site))[0] == exit_code

@@ -14,7 +14,9 @@ from ..configs.read import Configuration
 from ..outputs.base.text import Line
 from .model import Draft
 
-_IGNORED_ACCESS_LIST = frozenset({NoteCode.UNSUPPORTED_ENTRY, NoteCode.NO_ACCEPTING_TERM})
+_IGNORED_ACCESS_LIST = frozenset(
+    {NoteCode.UNSUPPORTED_ENTRY, NoteCode.NO_ACCEPTING_TERM, NoteCode.INEXACT_LIST}
+)
 
 
 def mark_withheld_verdicts(draft: Draft, files: Sequence[Configuration]) -> Draft:

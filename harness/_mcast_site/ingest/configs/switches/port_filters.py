@@ -238,6 +238,12 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
                     reason = CodedNote(NoteCode.NO_ACCEPTING_TERM, name)
                 index.coverage.mark_not_understood(setting.line, reason)
                 index.coverage.set_topic(setting.line, AssumptionTopic.MULTICAST_CONTROL)
+            elif (
+                name in lists
+                and lists[name].entries
+                and index.coverage.impact(setting.line) is Impact.UNMODELLED
+            ):
+                index.coverage.mark_not_understood(setting.line, CodedNote(NoteCode.INEXACT_LIST))
 
 
 def _routed_access_lists(
