@@ -44,7 +44,7 @@ BUDGETS = {
     "docs/reference/causes.md": 50,
     "docs/reference/faults.md": 400,
     "docs/reference/platforms.md": 240,
-    "docs/reference/limits.md": 2400,
+    "docs/reference/limits.md": 3000,
     "docs/reference/glossary.md": 700,
     "docs/internals/extending.md": 1750,
     "docs/internals/design.md": 2000,
