@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from _mcast.errors import ExitCode
+from support import REPOSITORY
 from support.properties.answers import mcast
 from support.sites.editing import Files, replace_descriptions
 from support.sites.layouts import LAYOUTS
@@ -88,3 +89,31 @@ def test_site_with_too_few_suitable_ports_is_not_called_healthy(tmp_path, remove
     output = mcast("check-change", site.folder, new.folder, "--require-healthy", "--no-lab", "--jobs=1")
 
     assert output.exit_code == exit_code
+
+
+@pytest.mark.parametrize(
+    ("port", "exit_code"), [("1/0/12", ExitCode.UNVERIFIED), ("1/0/44", ExitCode.PASSED)]
+)
+def test_ignored_access_list_withholds_the_pass_only_on_a_port_in_use(tmp_path, port, exit_code):
+    site = Files(shutil.copytree(REPOSITORY / "examples/support-case", tmp_path / "site"))
+    site.substitute("sw2.cfg", " ip access-group EDGE-IN in\n", "")
+    site.substitute("sw2.cfg", f"(interface GigabitEthernet{port}\n)", r"\1 ip access-group EDGE-IN in\n")
+    site.substitute("sw2.cfg", " 10 deny udp", " 5 permit tcp any any established\n 10 deny udp")
+
+    assert predict(import_site(site))[0] == exit_code
+
+
+@pytest.mark.parametrize(
+    ("last_entry", "exit_code"), [("", ExitCode.UNVERIFIED), (" seq 20 permit ip any any\n", ExitCode.FAILED)]
+)
+def test_access_list_with_an_unknown_final_action_withholds_the_pass(tmp_path, last_entry, exit_code):
+    switch = "! Version 10.5.2.0\nhostname sw1\ninterface vlan533\n no shutdown\n"
+    switch += f"ip access-list EDGE\n seq 10 deny udp any any range 5410 5422\n{last_entry}"
+    for number in (1, 2, 3):
+        switch += f"interface ethernet1/1/{number}\n description ha-db{number} eno1\n no shutdown\n"
+        switch += " switchport access vlan 533\n ip access-group EDGE in\n"
+    site = Files(tmp_path / "site")
+    site.write("sw1.cfg", switch)
+    shutil.copy(REPOSITORY / "examples/support-case/corosync.conf", site.folder)
+
+    assert predict(import_site(site))[0] == exit_code

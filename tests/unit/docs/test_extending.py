@@ -22,9 +22,17 @@ ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")
 FAILING_SCENARIO = re.search(
     r"^```yaml\n(.*?)^```$",
-    (ROOT / "docs/guides/explain.md").read_text(encoding="utf-8"),
+    (ROOT / "docs/guides/reports.md").read_text(encoding="utf-8"),
     re.DOTALL | re.MULTILINE,
 )
+
+SOURCES = (ROOT / "harness/_mcast", ROOT / "harness/_mcast_site", ROOT)
+PLACEHOLDER = re.compile(r"NAME|VENDOR")
+
+
+def locate(path: str) -> Path | None:
+    """Return the file or folder that the page means by a path."""
+    return next((source / path for source in SOURCES if (source / path).exists()), None)
 
 
 def code(heading: str) -> str:
@@ -32,6 +40,24 @@ def code(heading: str) -> str:
     found = re.search(rf"^## {heading}\n.*?^```python\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
     assert found, heading
     return found[1]
+
+
+def test_paths_exist() -> None:
+    paths = [PLACEHOLDER.split(path)[0] for path in re.findall(r"`(\w+/[\w./-]*)`", PAGE)]
+
+    assert len(paths) > 30
+    assert [path for path in paths if locate(path) is None] == []
+
+
+def test_names_are_defined_in_their_modules() -> None:
+    named = re.findall(r"`([\w/]+\.py)` \(`(\w+)`\)", PAGE)
+
+    assert len(named) >= 10
+    for path, name in named:
+        module = locate(path)
+        assert module, path
+        text = module.read_text(encoding="utf-8")
+        assert re.search(rf"^(?:(?:def|class) {name}\b|{name}\b.* =)", text, re.MULTILINE), (path, name)
 
 
 def test_the_command_templates_are_valid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
