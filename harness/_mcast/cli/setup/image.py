@@ -45,7 +45,7 @@ def command() -> None:
 @click.option("--refresh", is_flag=True, help="Prepare cached images again, to get their current versions.")
 @common.quiet_option()
 def prepare(arguments: tuple[str, ...], refresh: bool) -> ExitCode:
-    """Store the images of scenario files or sources in your cache. No program in an image is run."""
+    """Store the images of scenario files or sources in your cache. Only "installed" packages run scripts."""
     sources: list[ImageSource] = []
     for argument in arguments:
         sources += _sources(argument)
