@@ -12,7 +12,7 @@ from itertools import combinations, product
 
 from ..assumptions import AssumptionCode
 from ..net.protocols.dialect import Dialect
-from .neighbours import PROBES_S, has_unknown_behaviour, multicast_clusters, unicast_traffic
+from .neighbours import HEAVY_LOSS, PROBES_S, has_unknown_behaviour, multicast_clusters, unicast_traffic
 from .topology.next_hops import Routes
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.devices import HostCommand
@@ -20,8 +20,6 @@ from .types.impairment import FrameKind
 from .types.model import ActionKind, Cast, End, ImpairedEnd, Plan, PlanHost
 from .types.multicast_paths import find_domains
 
-_HEAVY_LOSS = 0.1
-"""The loss in both directions at which about 1% of the checks of an entry lose all three probes."""
 _FAILOVERS = frozenset({ActionKind.TOPOLOGY_CHANGE, ActionKind.CHANGE_OVER, ActionKind.ADD_ADDRESS})
 
 _REASONS = {
@@ -201,7 +199,7 @@ def _losses(plan: Plan) -> Iterator[_Cause]:
     """Yield the impairments that last long enough to make an entry fail."""
     changes = [(0.0, 0, plan.impaired)]
     changes += [(action.at_s, action.line, action.impaired) for action in plan.actions if action.impaired]
-    peers = _link_peers(plan) if any(plan.impaired_ever) else {}
+    peers = link_peers(plan) if any(plan.impaired_ever) else {}
     losses: dict[End, float] = {}
     active: dict[tuple[End, str], _Cause] = {}
     for at_s, line, impaired in changes:
@@ -218,7 +216,7 @@ def _losses(plan: Plan) -> Iterator[_Cause]:
 def _classify(losses: dict[End, float], end: End, peer: End | None) -> str:
     """Return the name of the cause for the loss at a link end, "outage", or an empty string."""
     if losses[end] < 1:
-        return "lossy-link" if losses[end] >= _HEAVY_LOSS else ""
+        return "lossy-link" if losses[end] >= HEAVY_LOSS else ""
     return "outage" if peer is not None and losses.get(peer) == 1 else "one-way-loss"
 
 
@@ -245,7 +243,8 @@ def _loss_of_requests(impaired: ImpairedEnd) -> float:
     return max(losses, default=0.0)
 
 
-def _link_peers(plan: Plan) -> dict[End, End]:
+def link_peers(plan: Plan) -> dict[End, End]:
+    """Map each link end to the other end of its link."""
     peers = {}
     for switch in plan.switches:
         for port in switch.ports:

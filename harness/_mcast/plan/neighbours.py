@@ -11,7 +11,7 @@ from itertools import product
 
 from .topology.next_hops import NextHops
 from .types.conditional import AssumptionCondition
-from .types.impairment import Impairment
+from .types.impairment import FrameKind, Impairment
 from .types.implementations import Made
 from .types.model import Cast, Plan, PlanHost
 from .types.tools import PlanTool
@@ -29,6 +29,8 @@ PROBES_S = 2.0
 """The shortest loss that can make an entry fail, because it covers all three unicast probes (arp(7))."""
 QUEUED_S = 3.0
 """How long a host queues packets while it resolves an address, which lets them survive an outage."""
+HEAVY_LOSS = 0.1
+"""The loss in both directions at which about 1% of the checks of an entry lose all three probes."""
 _AVOIDABLE = frozenset({AssumptionCondition.PERMANENT_NEIGHBOURS, AssumptionCondition.UNPLANNED_STEPS})
 
 
@@ -95,11 +97,10 @@ def has_unknown_behaviour(plan: Plan) -> bool:
     return any(map(filters_link_layer, firewalls))
 
 
-def silences_member(impairment: Impairment) -> bool:
-    """Return whether an impairment drops the frames that a hash assigns to one of several member links."""
-    member = impairment.cable
-    is_hashed = member is not None and member.count > 1 and not member.takes_turns
-    return is_hashed and impairment.effective_loss == 1
+def can_stop_resolution(impairment: Impairment) -> bool:
+    """Return whether an impairment drops enough small frames to make a neighbour entry fail."""
+    has_requests = impairment.kind in {FrameKind.ALL, FrameKind.UNICAST, FrameKind.MULTICAST}
+    return has_requests and impairment.larger_than is None and impairment.effective_loss > HEAVY_LOSS
 
 
 def unicast_traffic(plan: Plan) -> dict[str, int]:

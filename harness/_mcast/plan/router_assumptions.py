@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import product
 
 from ..assumptions import Assumption, AssumptionCode
@@ -20,6 +21,8 @@ from .types.model import Cast, Plan, PlanHost, PlanStream
 from .types.multicast_paths import find_domains, find_ingress_interfaces, routed_streams
 from .types.routing import following_interfaces
 
+PATH_MTU = "path-mtu"
+"""The subject of an assumption about packets that Linux would deliver after path MTU discovery."""
 _LOOSE = 2
 
 
@@ -97,7 +100,7 @@ def path_mtu_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
             )
             yield ConditionalAssumption(
                 assumption=AssumptionCode.ROUTER_FORWARDING.assumption(
-                    file=str(plan.file), reason=reason, router=router
+                    file=str(plan.file), reason=reason, router=router, subject=PATH_MTU, traffic=stream.name
                 ),
                 condition=AssumptionCondition.PREDICTED,
                 subjects=(stream.name,),
@@ -150,22 +153,20 @@ def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) 
     """Yield the assumptions for the datagrams of the senders on a switch that have the given MTU."""
     largest = max(packet_sizes(stream.size, mtu, stream.group.version))
     for router, interfaces in find_ingress_interfaces(plan, switch, stream.group).items():
-        reasons = []
+        assume = partial(AssumptionCode.ROUTER_FORWARDING.assumption, file=str(plan.file), router=router)
         if len(interfaces) > 1:
-            reasons.append(
+            reason = (
                 f"{stream.name} can reach {router} on {format_names(interfaces)}; Linux forwards a source "
                 "only from the first interface that receives it, but the model forwards it from each"
             )
+            yield assume(reason=reason)
         exit_mtus = [plan.host(route.goes_out).mtu for route in plan.routes if route.came_in in interfaces]
         if stream.group.version == 6 and any(exit_mtu < largest for exit_mtu in exit_mtus):
-            reasons.append(
+            reason = (
                 f"Linux delivers {stream.name} in fragments if it discovers the smaller MTU behind {router}, "
-                "but the model and a kernel without multicast routing drop the datagrams"
+                "but the model and a kernel without multicast routing drop it; use --backend virtual"
             )
-        for reason in reasons:
-            yield AssumptionCode.ROUTER_FORWARDING.assumption(
-                file=str(plan.file), reason=reason, router=router
-            )
+            yield assume(reason=reason, subject=PATH_MTU, traffic=stream.name)
 
 
 def _drops_queries(plan: Plan, host: PlanHost) -> bool:

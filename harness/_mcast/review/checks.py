@@ -23,6 +23,7 @@ from . import coverage
 from .avoidance import find_reduced_traffic, find_unnamed_removals
 from .continuation import Continuation, has_cluster
 from .controls import find_missing_fault, predict_controls, with_lab_controls
+from .excess_losses import find_excess_losses
 from .expiry import find_late_expiry, may_expire_later
 from .guessed_failures import find_guessed_failure
 from .lasting_harm import find_lasting_harms
@@ -58,6 +59,7 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
         review = _compared_with_fault(review, variant, history)
         review = _with_lasting_harms(review, variant, history, continuation)
         review = replace(review, doubts=(*review.doubts, *_built_in_differences(variant, outcome, history)))
+        review = replace(review, doubts=(*review.doubts, *find_excess_losses(outcome, history, prediction)))
         if _IDLE_FAULT_CODES.isdisjoint(doubt.code for doubt in review.doubts):
             review = replace(review, doubts=(*review.doubts, *find_missed_faults(variant, prediction)))
         if variant.role is VariantRole.FIX:

@@ -18,7 +18,7 @@ from _mcast.analysis.observations.model import (
 )
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
-from _mcast.plan.neighbours import silences_member
+from _mcast.plan.types.impairment import Impairment
 from _mcast.plan.types.model import ActionKind, Plan
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.verdict.counterexamples import as_counterexample
@@ -74,7 +74,7 @@ def _long_silent_members(plan: Plan) -> Iterator[int]:
     """
     for action in plan.actions:
         impairments = (item for end in action.impaired for item in end.impairments)
-        if action.kind is not ActionKind.SILENCE or not any(map(silences_member, impairments)):
+        if action.kind is not ActionKind.SILENCE or not any(map(_silences_member, impairments)):
             continue
         later_s = (other.at_s - action.at_s for other in plan.actions if other.line == action.line)
         if not any(0 < delay_s < _BRIEF_FAULT_S for delay_s in later_s):
@@ -93,3 +93,10 @@ def _effects(prediction: Prediction, stopped: Container[str]) -> list[object]:
         if not (is_own_state or isinstance(record, ignored)):
             effects.append(record)
     return effects
+
+
+def _silences_member(impairment: Impairment) -> bool:
+    """Return whether an impairment drops the frames that a hash assigns to one of several member links."""
+    member = impairment.cable
+    is_hashed = member is not None and member.count > 1 and not member.takes_turns
+    return is_hashed and impairment.effective_loss == 1

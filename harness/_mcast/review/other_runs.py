@@ -16,6 +16,7 @@ from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
 from _mcast.engine.runner.sensitivity import is_predictable
 from _mcast.verdict.acceptance import subjects_of, unaccepted
 from _mcast.verdict.counterexamples import as_counterexample
+from .bond_cases import find_failing_bond_cases
 from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
 from .other_seeds import find_failing_seeds
@@ -49,6 +50,7 @@ def with_failing_run(outcome: Outcome, prediction: Prediction | None, variations
     findings = chain(
         find_failing_defaults(outcome, history, variations),
         _find_failing_ports(outcome, variations),
+        find_failing_bond_cases(variations),
         find_failing_seeds(predicted, history),
         find_failing_kernels(outcome.plan),
     )

@@ -24,6 +24,7 @@ from .missing_files import describe_missing
 from .model import Scenario, VariantRole
 from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
+from .sections.bonds import BondCase
 from .sections.expectations import Expectation
 from .source import FilePosition, Mapping, Node, Scalar, find, merge, parse, read, to_data
 from .variant_merging import merge_variants, without_keys
@@ -67,6 +68,7 @@ class LoadedVariant:
     If the variant is invalid, the invalid parts were removed so that the rest could be checked. Such a
     variant is never run.
     """
+    bond_case: BondCase = BondCase.USUAL
 
     def with_profiles(self, profiles: abc.Mapping[str, Profile]) -> LoadedVariant:
         """Return the variant with the given profiles in place of those that its switches refer to."""
@@ -187,7 +189,7 @@ def revise_variant(variant: LoadedVariant, *, early: Change, late: Change) -> Lo
     result = _variant(variant.file, variant.name, early(variant.written), None, problems, late)
     if problems or result is None:
         raise ScenarioError(tuple(problems))
-    result = result.with_profiles(variant.profiles)
+    result = replace(result.with_profiles(variant.profiles), bond_case=variant.bond_case)
     return replace(result, faults=variant.faults, fixes=variant.fixes, change=variant.change)
 
 

@@ -129,16 +129,22 @@ def _last_change(bond: str, steps: Iterable[ExecutedStep]) -> ExecutedStep | Non
     return found
 
 
-def headers_of(stream: PlanStream, sender: PlanHost, receiver: PlanHost, *, is_arp: bool = False) -> bytes:
-    """Return the headers that a bond hashes to select a member link for a stream's datagrams."""
+def headers_of(
+    stream: PlanStream, ends: Sequence[PlanHost], hop: Sequence[PlanHost], *, is_arp: bool = False
+) -> bytes:
+    """Return the headers that a bond hashes to select a member link for a stream's datagrams.
+
+    ``ends`` are the sender and the receiver. ``hop`` has a router's interface in place of a remote end.
+    """
+    sender, receiver = ends
+    own, other = (mac_bytes(host.mac) for host in hop)
     unicast, group = stream.cast is Cast.UNICAST, stream.group
     if is_arp:
-        own = mac_bytes(sender.mac)
-        return arp_headers(own, mac_bytes(receiver.mac)) if unicast else arp_headers(own)
+        return arp_headers(own, other) if unicast else arp_headers(own)
     source = sender.unicast_for(group) if unicast else sender.address_for(group)
     before = 28 if group.version == 4 else 48
     return datagram_headers(
-        (mac_bytes(sender.mac), mac_bytes(receiver.mac)),
+        (own, other),
         (source, receiver.unicast_for(group) if unicast else group),
         (stream.source_port or EPHEMERAL_PORT, stream.port) if stream.is_udp else (0, 0),
         fragmented=stream.size + before > sender.mtu,

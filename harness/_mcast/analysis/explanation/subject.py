@@ -183,6 +183,7 @@ class TracedDatagram:
     @property
     def frames(self) -> Frames:
         """Return the datagram's frame properties, for matching against link impairments."""
+        hosts = self.network.hosts
         return Frames(
             multicast=self.stream.cast is Cast.MULTICAST,
             broadcast=self.is_broadcast,
@@ -190,8 +191,8 @@ class TracedDatagram:
             hops=self.stream.hops,
             headers=headers_of(
                 self.stream,
-                self.network.hosts[self.sender],
-                self.network.hosts[self.receiver],
+                (hosts[self.sender], hosts[self.destination or self.receiver]),
+                (hosts[self.enters_at or self.sender], hosts[self.receiver]),
                 is_arp=self.is_arp,
             ),
         )

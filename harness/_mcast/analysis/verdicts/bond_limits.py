@@ -1,8 +1,8 @@
-"""Find the passes that a simplified bond or MLAG pair cannot justify."""
+"""Find the passes that a simplified bond, MLAG pair or neighbour table cannot justify."""
 
 from __future__ import annotations
 
-from _mcast.plan.neighbours import silences_member
+from _mcast.plan.neighbours import can_stop_resolution
 from _mcast.plan.types.filters import SwitchFilter
 from _mcast.plan.types.mlag_filters import member_states, members_up
 from _mcast.plan.types.model import Expectation, Plan, Subject
@@ -12,15 +12,15 @@ from .balancing_bonds import describe_unmodelled_balancing
 
 
 def describe_bond_limit(history: History, expectation: Expectation) -> str:
-    """State why real bonds could reverse a pass. Return "" if they cannot."""
+    """State why real bonds or neighbour entries could reverse a pass. Return "" if they cannot."""
     limit = describe_unmodelled_balancing(history, expectation) or _describe_peer_acl(
         history.plan, expectation
     )
-    if limit or history.has_resolved_neighbours:
+    if limit or (history.has_resolved_neighbours and not history.plan.routers):
         return limit
-    if not any(silences_member(item) for end in history.plan.impaired_ever for item in end.impairments):
+    if not any(can_stop_resolution(item) for end in history.plan.impaired_ever for item in end.impairments):
         return ""
-    from .bond_neighbours import describe_unresolved_neighbour  # noqa: PLC0415  most plans have no such fault
+    from .unresolved_neighbours import describe_unresolved_neighbour  # noqa: PLC0415  most plans have no such fault
 
     return describe_unresolved_neighbour(history, expectation)
 

@@ -49,6 +49,11 @@ def explain_expected_fault(history: History) -> str:
     return weaker or NO_SYMPTOM
 
 
+def expects_loss(history: History, expectation: Expectation) -> bool:
+    """Return whether an expectation states a loss, or a symptom of one."""
+    return next(_without_loss(history, expectation), None) is not None
+
+
 def _shows_fault(history: History, verdict: Verdict) -> bool:
     """Return False for an unexplained loss, and for a loss at a host that has not asked for the stream."""
     found = verdict.explanation

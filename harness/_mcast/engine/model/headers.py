@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from _mcast.net.protocols.link_aggregation import datagram_headers
 from _mcast.net.wire.membership import Address
 from _mcast.plan.resolve.addresses import mac_bytes
-from _mcast.plan.types.model import PlanHost
+from _mcast.plan.topology.next_hops import NextHops
+from _mcast.plan.types.model import Plan, PlanHost
 from .cables import Datagram, DatagramType
 
 _BROADCAST_MAC = b"\xff" * 6
@@ -16,10 +15,11 @@ _BROADCAST_MAC = b"\xff" * 6
 class Headers:
     """Builds and caches datagram headers from the addresses of the plan's hosts."""
 
-    def __init__(self, hosts: Iterable[PlanHost]) -> None:
-        self._by_name = {host.name: host for host in hosts}
-        self._macs: dict[Address, bytes] = {
-            address: mac_bytes(host.mac)
+    def __init__(self, plan: Plan) -> None:
+        self._by_name = {host.name: host for host in plan.hosts}
+        self._next_hops = NextHops(plan.hosts, plan.links)
+        self._by_address: dict[Address, PlanHost] = {
+            address: host
             for host in self._by_name.values()
             for address in (host.address, host.address6, host.link_local)
             if address is not None
@@ -35,11 +35,13 @@ class Headers:
 
     def _make(self, kind: DatagramType, to: str) -> bytes:
         destination, mac = kind.group, _BROADCAST_MAC
+        origin = self._by_name[kind.router] if kind.router else self._by_address.get(kind.source)
         if to:
             host = self._by_name[to]
-            destination, mac = host.unicast_for(kind.group), mac_bytes(host.mac)
+            next_hop = host if origin is None else self._next_hops.neighbour(origin, host)
+            destination, mac = host.unicast_for(kind.group), mac_bytes(next_hop.mac)
         return datagram_headers(
-            (self._macs.get(kind.source, _BROADCAST_MAC), mac),
+            (_BROADCAST_MAC if origin is None else mac_bytes(origin.mac), mac),
             (kind.source, destination),
             (kind.source_port, kind.port),
             fragmented=len(kind.sizes) > 1,

@@ -77,7 +77,7 @@ class Network:
 
     @cached_property
     def _headers(self) -> Headers:
-        return Headers(self._plan.hosts)
+        return Headers(self._plan)
 
     # --- wiring -------------------------------------------------------------------------------------------
 

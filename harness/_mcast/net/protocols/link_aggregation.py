@@ -14,7 +14,9 @@ from ipaddress import IPv6Address
 from ..wire.ethernet import multicast_mac
 from ..wire.membership import Address
 
-FAST_TIMEOUT_S, SLOW_TIMEOUT_S = 3 * 1.0, 3 * 30.0
+FAST_INTERVAL_S, SLOW_INTERVAL_S = 1.0, 30.0
+"""The time between two LACPDUs."""
+FAST_TIMEOUT_S, SLOW_TIMEOUT_S = 3 * FAST_INTERVAL_S, 3 * SLOW_INTERVAL_S
 """The time without an LACPDU after which a member link stops carrying traffic."""
 WAIT_WHILE_S = 2.0
 """The LACP aggregate wait time, in seconds.

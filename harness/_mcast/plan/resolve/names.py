@@ -72,7 +72,9 @@ class ErrorCollector:
         if certain or not self._may_be_secondary(loc):
             self._found.append(self._variant.where(loc, key=key).problem(message))
 
-    def assume(self, loc: Loc, code: AssumptionCode, reason: str, *, line: str = "") -> None:
+    def assume(
+        self, loc: Loc, code: AssumptionCode, reason: str, *, line: str = "", **parameters: str
+    ) -> None:
         """Record an assumption about the value at ``loc`` in the scenario file.
 
         ``line`` identifies the device configuration line that the value came from, if that line is known.
@@ -81,7 +83,7 @@ class ErrorCollector:
         if not (file and number.isdecimal()):
             place = self._variant.where(loc)
             file, number = str(place.file), str(place.line)
-        self.assumptions.append(code.assumption(file=file, line=int(number), reason=reason))
+        self.assumptions.append(code.assumption(file=file, line=int(number), reason=reason, **parameters))
 
     def scenario_line(self, loc: Loc) -> str:
         """Format a location in the scenario file as ``file:line``.

@@ -15,22 +15,32 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from _mcast.net.protocols.link_aggregation import FAST_TIMEOUT_S, SLOW_TIMEOUT_S, WAIT_WHILE_S, HashPolicy
-from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
+from _mcast.net.protocols.link_aggregation import (
+    FAST_INTERVAL_S,
+    FAST_TIMEOUT_S,
+    SLOW_INTERVAL_S,
+    SLOW_TIMEOUT_S,
+    WAIT_WHILE_S,
+    HashPolicy,
+)
+from _mcast.scenario.sections.bonds import Bond, BondCase, BondMode, LacpRate
 from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..types.devices import End, PlanSwitch
 from ..types.impairment import FrameKind, Impairment, OneCable
 
 LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
+_LACP_INTERVALS_S = {LacpRate.FAST: FAST_INTERVAL_S, LacpRate.SLOW: SLOW_INTERVAL_S}
+_EARLY_CASES = frozenset({BondCase.EARLY_LACP, BondCase.LONG_SUSPENSION})
+"""The cases in which a fault begins just before an LACPDU is due, instead of just after it."""
 _CARRIER_DETECTION_S = 0.1
 """The longest time for which an end keeps sending on a link that has lost its carrier."""
 ARP_DETECTION_INTERVALS = 3
 """The number of intervals within which the ARP monitor gives up a member that receives nothing."""
 _NEGOTIATION_S = 3.0
 """The time from link-up until a bond that had no members forwards (2.7 to 3.1 s with Linux 6.1)."""
-_RETRY_S, _SLOW_INTERVAL_S = 6.0, 30.0
-"""How long an expired member keeps sending LACPDUs every second (measured), and the interval after that."""
+_RETRY_S, _SHORT_RETRY_S = 6.0, 3.0
+"""The longest and the shortest time for which an expired member sends LACPDUs every second (measured)."""
 _SIDES = (0, 1)
 """The host's end and the switch's end of an aggregate."""
 _IGMP = 2
@@ -176,7 +186,8 @@ class _Timer:
 class Aggregates:
     """Tracks the state of aggregated bonds during a scenario. Calls must be made in chronological order."""
 
-    def __init__(self, found: Iterable[Aggregate]) -> None:
+    def __init__(self, found: Iterable[Aggregate], case: BondCase = BondCase.USUAL) -> None:
+        self.case = case
         self._found: Mapping[str, Aggregate] = {aggregate.host: aggregate for aggregate in found}
         self._by_end = {end: aggregate for aggregate in self._found.values() for end in aggregate.ends}
         self._states: dict[tuple[str, int], _State] = {}
@@ -373,7 +384,9 @@ class Aggregates:
         slow_from_s = max(state.overdue_s for state in states) + _RETRY_S
         if at_s <= slow_from_s:
             return at_s
-        return at_s + (slow_from_s - at_s) % _SLOW_INTERVAL_S
+        if self.case in _EARLY_CASES and member.aggregate.written.lacp_rate is LacpRate.SLOW:
+            return at_s if self.case is BondCase.EARLY_LACP else at_s + SLOW_INTERVAL_S
+        return at_s + (slow_from_s - at_s) % SLOW_INTERVAL_S
 
     def _skip_updelay(self, aggregate: Aggregate, side: int, at_s: float) -> None:
         """Let the first member that waits for its updelay join early, if all active members are down."""
@@ -395,11 +408,14 @@ class Aggregates:
         if self.is_down(member):
             return _carrier_detection_s(written), "the link is down"
         if written.mode is BondMode.LACP and any(deaf):
-            timeout_s = LACP_TIMEOUTS_S[aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)]
+            rate = aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)
+            timeout_s, retry_s = LACP_TIMEOUTS_S[rate], _RETRY_S
+            if self.case in _EARLY_CASES:
+                timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], _SHORT_RETRY_S
             if deaf[side]:
-                return timeout_s, f"no LACPDU received for {seconds(timeout_s)}"
+                return timeout_s, f"no LACPDU received for {seconds(LACP_TIMEOUTS_S[rate])}"
             # An end that still receives LACPDUs uses the link until its partner has stopped retrying.
-            return timeout_s + _RETRY_S, "the other end receives no LACPDUs"
+            return timeout_s + retry_s, "the other end receives no LACPDUs"
         if written.arp_interval and side == 0 and deaf[side]:
             return ARP_DETECTION_INTERVALS * written.arp_interval, "the ARP monitor receives no frames"
         return None

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import product
 
 from _mcast.config.link_rules import UNTAGGED
 from _mcast.scenario.sections.switch_ports import DEFAULT_VLAN
@@ -68,12 +69,24 @@ def _enter(legs: Sequence[SwitchEnd], tag: int, sender: str) -> Crossing | Fault
     return Crossing(domain=(end.chassis, vlan), tag=tag)
 
 
+def _leg_choices(link: LogicalLink, legs: tuple[SwitchEnd, ...]) -> list[tuple[SwitchEnd, ...]]:
+    """Return the alternative sets of ports at one end of a link. A frame must pass all ports of one set."""
+    if not link.uses_either_peer:
+        return [legs]
+    return [(replace(leg, chassis=legs[0].chassis),) for leg in legs]
+
+
+def _first_crossing(results: Sequence[Crossing | Fault]) -> Crossing | Fault:
+    return next((result for result in results if isinstance(result, Crossing)), results[0])
+
+
 def attach_host(link: LogicalLink, host: HostEnd) -> tuple[Domain, Fault | None]:
     """Return the broadcast domain that a host's link connects to, and any configuration fault on that link.
 
     If a fault disconnects the host, the result is the domain that the host was meant to join.
     """
-    crossing = link.fault or _enter(link.legs(1), host.tag, host.name)
+    choices = _leg_choices(link, link.legs(1))
+    crossing = link.fault or _first_crossing([_enter(legs, host.tag, host.name) for legs in choices])
     if isinstance(crossing, Crossing):
         return crossing.domain, None
     chassis = link.b.chassis
@@ -107,9 +120,12 @@ class DomainGraph:
         return self._crossings[domain]
 
     def _cross(self, link: LogicalLink, side: int, vlan: int | None) -> Crossing | Fault:
-        near, far = self._legs[link][side], self._legs[link][1 - side]
-        tag = link.fault or _egress(near, vlan)
-        return tag if isinstance(tag, Fault) else _enter(far, tag, near[0].title)
+        results = []
+        legs = self._legs[link]
+        for near, far in product(_leg_choices(link, legs[side]), _leg_choices(link, legs[1 - side])):
+            tag = link.fault or _egress(near, vlan)
+            results.append(tag if isinstance(tag, Fault) else _enter(far, tag, near[0].title))
+        return _first_crossing(results)
 
     def _neighbours(self, domain: Domain) -> Iterator[Domain]:
         return (found.domain for _, _, found in self.crossings(domain) if isinstance(found, Crossing))

@@ -21,7 +21,7 @@ from ..resolve.names import ErrorCollector, Names
 from .broadcast_domains import Domain, attach_host
 from .interfaces import NodeInterface, list_node_interfaces
 from .physical_links import PhysicalLink
-from .port_channels import LogicalLink, channel_mode
+from .port_channels import LogicalLink, channel_mode, mlag_parameters
 from .switch_ends import Chassis, HostEnd, SwitchEnd
 
 _HASH = "{} distributes frames with the layer2+3 hash of Linux, but a real switch may use a different hash"
@@ -228,7 +228,8 @@ class LiveLinkFinder:
         for other in (link.b for link in adapters if link.b.chassis is not first.chassis):
             reason = _MLAG.format(first.chassis.name, other.chassis.name)
             line = first.port.lines.get("mlag", "")
-            self._errors.assume((*loc, "mlag"), AssumptionCode.MLAG_PORT, reason, line=line)
+            parameters = mlag_parameters((first, other))
+            self._errors.assume((*loc, "mlag"), AssumptionCode.MLAG_PORT, reason, line=line, **parameters)
 
 
 def _count_snooping(states: Sequence[Network]) -> Counter[str]:

@@ -12,10 +12,11 @@ from dataclasses import dataclass, replace
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.config.link_rules import UNTAGGED, is_lacp_mismatch, lacks_lacp_partner
-from _mcast.scenario.sections.bonds import BondMode
+from _mcast.scenario.sections.bonds import BondCase, BondMode
 from _mcast.scenario.storm_control import EVERY_PORT
 from ..resolve.device_names import bond_name
 from ..resolve.names import DoubtfulWarning, ErrorCollector
+from ..types.bonds import MERGED_SETTINGS
 from ..types.disconnections import DisconnectionKind
 from .physical_links import PhysicalLink
 from .switch_ends import Chassis, Fault, HostEnd, SwitchEnd
@@ -48,6 +49,8 @@ class LogicalLink:
     fault: Fault | None = None
     all_members: tuple[tuple[AnyEnd, SwitchEnd], ...] = ()
     """The member links including those that are not in use, if the link was bundled."""
+    uses_either_peer: bool = False
+    """Whether the link carries the frames that only one MLAG peer permits."""
 
     @property
     def a(self) -> AnyEnd:
@@ -77,6 +80,7 @@ def bundle_links(
     switches: Mapping[str, Chassis],
     errors: ErrorCollector,
     failing: Collection[str] = (),
+    case: BondCase = BondCase.USUAL,
 ) -> tuple[LogicalLink, ...]:
     """Return the logical links in file order, and report ports that are connected more than once.
 
@@ -102,7 +106,16 @@ def bundle_links(
             _resolve_split(bundles, sharing, errors)
     for bundle in bundles:
         _assume_mlag(bundle, errors)
+    if case in {BondCase.FIRST_PEER, BondCase.SECOND_PEER}:
+        return tuple(_with_either_peer(bundle, case) for bundle in bundles)
     return tuple(bundles)
+
+
+def _with_either_peer(bundle: LogicalLink, case: BondCase) -> LogicalLink:
+    if not any(have_merged_settings(bundle.legs(side)) for side in (0, 1)):
+        return bundle
+    members = bundle.members if case is BondCase.FIRST_PEER else bundle.members[::-1]
+    return replace(bundle, members=members, uses_either_peer=True)
 
 
 def _survivors_first(bundle: LogicalLink, failing: Collection[str]) -> LogicalLink:
@@ -320,7 +333,29 @@ def _assume_mlag(bundle: LogicalLink, errors: ErrorCollector) -> None:
                 f"an MLAG port-channel is simulated as a port of {own}; of its settings on {peer}, only the "
                 "state, LACP mode and rate, VLANs, MTU and ACLs are evaluated",
                 line=first.port.lines.get("mlag", ""),
+                **mlag_parameters(bundle.legs(side)),
             )
+
+
+def mlag_parameters(ends: Sequence[SwitchEnd]) -> dict[str, str]:
+    """Return the parameters of the assumption about a port-channel that has ``ends`` on two MLAG peers."""
+    if not have_merged_settings(ends):
+        return {}
+    return {"peer": ends[0].chassis.name, "subject": MERGED_SETTINGS}
+
+
+def have_merged_settings(ends: Iterable[SwitchEnd]) -> bool:
+    """Return whether the ports of an MLAG pair differ in their VLANs or their MTU."""
+    return len(set(map(_merged_settings, ends))) > 1
+
+
+def _merged_settings(end: SwitchEnd) -> Hashable:
+    switch, port = end.chassis.written, end.port
+    members = (switch.ports[name] for name in port.members if name in switch.ports)
+    mtus = frozenset(item.mtu for item in (port, *members) if item.mtu is not None)
+    carried = frozenset(vlan for vlan in end.chassis.listed_vlans if not isinstance(end.egress(vlan), Fault))
+    allowed = port.vlans if end.chassis.has_every_vlan else ()
+    return port.mode, end.untagged_vlan, carried, allowed, mtus or switch.mtu
 
 
 def find_ignored_settings(simulated: SwitchEnd, peer: SwitchEnd) -> Iterator[DoubtfulWarning]:

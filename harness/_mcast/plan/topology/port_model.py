@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from _mcast.assumptions import AssumptionCode
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
+from _mcast.scenario.sections.bonds import BondCase
 from _mcast.scenario.sections.network import Network
 from _mcast.scenario.sections.switches import MAX_SWITCHES, SwitchSettings
 from _mcast.scenario.source import Mapping as MappingNode
@@ -68,7 +69,7 @@ def build_port_model(
     physical = LinkReader(network, listed, switches, errors, is_changing=is_changing).read()
     finder = LiveLinkFinder(variant.scenario, origin.scenario, names, errors, states)
     live = tuple(finder.find(physical, switches))
-    links = _logical_links(physical, live, switches, errors, failing)
+    links = _logical_links(physical, live, switches, errors, failing, origin.bond_case)
     graph = DomainGraph(links)
     attached = [attach_host(link, link.a)[0] for link in links if isinstance(link.a, HostEnd)]
     for group in live:
@@ -96,11 +97,13 @@ def _logical_links(
     switches: Mapping[str, Chassis],
     errors: ErrorCollector,
     failing: Collection[str],
+    case: BondCase,
 ) -> tuple[LogicalLink, ...]:
     """Return all logical links in file order. The links of live ports are not bundled."""
     separate = [link for group in live for link in group.links]
     taken = {id(link.link) for link in separate}
-    bundled = bundle_links((link for link in physical if id(link) not in taken), switches, errors, failing)
+    others = (link for link in physical if id(link) not in taken)
+    bundled = bundle_links(others, switches, errors, failing, case)
     order = {id(link): index for index, link in enumerate(physical)}
     return tuple(sorted((*bundled, *separate), key=lambda link: order[id(link.link)]))
 

@@ -205,7 +205,7 @@ class _Wirer:
             member = end.chassis.written.ports.get(end.member)
             own = [port.mtu for port in (end.port, member) if port is not None and port.mtu is not None]
             mtus.append(min(own, default=given or end.chassis.written.mtu or self._mtu))
-        return min(mtus)
+        return max(mtus) if link.uses_either_peer and len(link.legs(side)) > 1 else min(mtus)
 
     def _add_port(
         self, link: LogicalLink, side: int, domain: str, tag: int, *, port: str = "", far: str = ""

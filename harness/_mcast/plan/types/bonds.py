@@ -15,6 +15,8 @@ from .optional import optional
 
 REPORTS_EVERY_S = 0.2
 """The interval between the ``resend_igmp`` membership reports that follow a failover."""
+MERGED_SETTINGS = "merged-settings"
+"""The subject of an ``mlag-port`` assumption if the two peers differ in their VLANs or their MTU."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

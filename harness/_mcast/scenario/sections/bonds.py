@@ -5,7 +5,7 @@ Option names and defaults follow the Linux kernel (Documentation/networking/bond
 """
 
 import re
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 from ipaddress import IPv4Address
 from typing import Self
 
@@ -39,6 +39,21 @@ class LacpRate(StrEnum):
 
     SLOW = "slow"
     FAST = "fast"
+
+
+class BondCase(Enum):
+    """One behaviour of real bonds, where a scenario leaves several open. Only the review selects a case."""
+
+    USUAL = auto()
+    """LACP times out as late as possible, and an MLAG port carries only what both peers carry."""
+    EARLY_LACP = auto()
+    """LACP times out as early as possible, and a suspended bond recovers as soon as possible."""
+    LONG_SUSPENSION = auto()
+    """LACP times out as early as possible, and a suspended bond recovers as late as possible."""
+    FIRST_PEER = auto()
+    """An MLAG port carries what either peer carries. If the peers conflict, the first peer decides."""
+    SECOND_PEER = auto()
+    """Like ``FIRST_PEER``, but the port is simulated on the second peer, which decides."""
 
 
 class PrimaryReselect(StrEnum):

@@ -1,0 +1,121 @@
+"""The passes that depend on the phase of LACP, on merged MLAG settings or on path MTU discovery."""
+
+from __future__ import annotations
+
+import pytest
+
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.model import Status
+from _mcast.assumptions import AssumptionCode as Code
+from _mcast.engine.runner.predict import predict
+from _mcast.review.excess_losses import find_excess_losses
+from tests.unit.review.small_runs import planned, reviewed_outcome
+
+MESH = {"mesh": ["n1", "n2"], "group": "239.1.1.1", "interval": "1s", "ttl": 4}
+CODES = {Code.RANDOM_OUTCOME, Code.MLAG_PORT, Code.ROUTER_FORWARDING}
+
+
+def withholding_codes(network, expectation, traffic=MESH, **keys):
+    """Return the codes of the counterexamples to an expectation about unicast from n1, which must be met."""
+    expect = [{"deliver": "feed", "by": "unicast", "senders": "n1", **expectation}]
+    keys["accept"] = [{"code": "lasting-harm", "subject": "feed", "why": "only one direction is checked"}]
+    variant, plan = planned(network=network, traffic={"feed": traffic}, expect=expect, **keys)
+    outcome = reviewed_outcome(predict(plan), variant)
+    assert outcome.status is Status.PASSED
+    return {item.code for item in outcome.counterexamples} & CODES
+
+
+def lacp_codes(rate, link, restore_s, window, result):
+    """Return the codes for a link that is silent from 10 s on."""
+    bond = {"mode": "802.3ad", "on": ["sw", "sw"], "lacp_rate": rate}
+    network = {
+        "switches": {"sw": {"profile": "unmanaged"}},
+        "nodes": {"n1": {"bond": bond}, "n2": {"on": "sw"}},
+    }
+    between = {"between": [link, "sw"]}
+    timeline = [{"at": "10s", "silence": between}, {"at": f"{restore_s}s", "restore": between}]
+    expectation = {"from": f"{window[0]}s", "until": f"{window[1]}s", "result": result}
+    traffic = MESH | {"interval": "100ms"} if rate == "fast" else MESH
+    return withholding_codes(network, expectation, traffic, timeline=timeline, duration=f"{restore_s + 40}s")
+
+
+@pytest.mark.parametrize(
+    ("rate", "window", "result", "is_withheld"),
+    [
+        ("slow", (11, 69), "none", False),
+        ("slow", (11, 75), "none", True),
+        ("slow", (101, 120), "all", False),
+        ("fast", (10.1, 11.9), "none", False),
+        ("fast", (10.1, 12.5), "none", True),
+        ("fast", (13.1, 15), "all", False),
+    ],
+)
+def test_silent_member_can_be_removed_one_interval_early(rate, window, result, is_withheld):
+    codes = lacp_codes(rate, "n1.eno2", 120 if rate == "slow" else 15, window, result)
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+@pytest.mark.parametrize(
+    ("window", "result", "is_withheld"),
+    [((111, 130), "none", True), ((137, 150), "all", True), ((141, 150), "all", False)],
+)
+def test_suspended_bond_can_recover_at_any_time_within_an_interval(window, result, is_withheld):
+    codes = lacp_codes("slow", "n1", 110, window, result)
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+def mlag_network(first, second, *, vlans=(10, 20)):
+    """Return an MLAG pair with a bond to n1. ``vlans`` are the VLANs that exist on the first peer."""
+    switches = {}
+    for name, peer, port, known in (("swa", "swb", first, vlans), ("swb", "swa", second, (10, 20))):
+        channel = {"members": ["e1"], "lacp": "active", "mlag": 1, "vlan": 10, **port}
+        ports = {"Po1": channel, "e2": {"vlan": 10}}
+        switches[name] = {"profile": "unmanaged", "mlag_peer": peer, "vlans": list(known), "ports": ports}
+    nodes = {"n1": {"bond": {"mode": "802.3ad", "on": ["swa:e1", "swb:e1"]}}, "n2": {"on": "swb:e2"}}
+    return {"switches": switches, "nodes": nodes}
+
+
+@pytest.mark.parametrize(
+    ("network", "size", "result", "is_withheld"),
+    [
+        (mlag_network({"vlan": 20}, {}), 100, "none", True),
+        (mlag_network({}, {"vlan": 20}), 100, "none", True),
+        (mlag_network({}, {}, vlans=(20,)), 100, "none", True),
+        (mlag_network({"vlan": 20}, {"vlan": 20}), 100, "none", False),
+        (mlag_network({"mtu": 1300}, {}), 1400, "none", True),
+        (mlag_network({}, {"mtu": 1300}), 1400, "none", True),
+        (mlag_network({"mtu": 1300}, {"mtu": 1350}), 1400, "none", False),
+        (mlag_network({"mtu": 1300}, {}), 100, "all", False),
+    ],
+)
+def test_expected_loss_must_hold_on_the_member_of_each_peer(network, size, result, is_withheld):
+    codes = withholding_codes(network, {"result": result}, MESH | {"size": size})
+    assert codes == ({Code.MLAG_PORT} if is_withheld else set())
+
+
+@pytest.mark.parametrize(("size", "result", "is_withheld"), [(1400, "none", True), (100, "all", False)])
+def test_expected_loss_on_differing_peers_is_withheld_if_the_model_cannot_try_them(size, result, is_withheld):
+    expect, traffic = [{"deliver": "feed", "result": result}], {"feed": MESH | {"size": size}}
+    _, plan = planned(network=mlag_network({"mtu": 1300}, {}), traffic=traffic, expect=expect)
+    run = predict(plan)
+    assert bool(list(find_excess_losses(run.outcome, History(run.records, plan), None))) is is_withheld
+
+
+@pytest.mark.parametrize(
+    ("group", "size", "expectation", "is_withheld"),
+    [
+        ("239.1.1.1", 1400, {"result": "none"}, True),
+        ("ff15::1", 1400, {"result": "none"}, True),
+        ("ff15::1", 1400, {"by": "multicast", "result": "none"}, True),
+        ("239.1.1.1", 1400, {"by": "multicast", "result": "none"}, False),
+        ("239.1.1.1", 1200, {"result": "all"}, False),
+    ],
+)
+def test_expected_loss_that_path_mtu_discovery_prevents_is_withheld(group, size, expectation, is_withheld):
+    network = {
+        "switches": {"a": {"profile": "unmanaged"}, "b": {"profile": "unmanaged"}},
+        "nodes": {"n1": {"on": "a"}, "n2": {"on": "b"}},
+        "routers": {"r1": {"nics": {"eth0": {"on": "a"}, "eth1": {"on": "b", "mtu": 1300}}, "routes": True}},
+    }
+    codes = withholding_codes(network, expectation, MESH | {"group": group, "size": size})
+    assert codes == ({Code.ROUTER_FORWARDING} if is_withheld else set())
