@@ -351,7 +351,13 @@ def _plan_devices(
         names = model.names
     runs_programs = is_test or bool(origin.scenario.programs)
     network = plan_network(
-        scenario.network, names, errors, variant.profiles, model, runs_programs=runs_programs
+        scenario.network,
+        names,
+        errors,
+        variant.profiles,
+        model,
+        runs_programs=runs_programs,
+        bond_case=origin.bond_case,
     )
     if ipv6 or has_ipv6(scenario):
         network = with_ipv6(network, scenario.network, names, errors, variant.profiles)

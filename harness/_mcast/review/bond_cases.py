@@ -1,4 +1,4 @@
-"""Find a pass that depends on the phase of LACP, or on the merged settings of two MLAG peers.
+"""Find a pass that depends on the phase of a bond's timers, or on the merged settings of two MLAG peers.
 
 The planner decides how bonds react, so each other behaviour is planned again and then predicted.
 """
@@ -10,14 +10,17 @@ from dataclasses import replace
 
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.assumptions import Assumption
+from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.errors import HarnessError
 from _mcast.plan.types.bonds import MERGED_SETTINGS
-from _mcast.plan.types.model import Plan
+from _mcast.plan.types.model import ActionKind, Plan
 from _mcast.scenario.sections.bonds import BondCase
 from _mcast.verdict.counterexamples import as_counterexample
 from .other_seeds import random_outcome
-from .variations import Variations
+from .variations import Variations, failed_expectations
 
+_RETURNS = frozenset({ActionKind.LINK_UP, ActionKind.RESTART_NODE})
 _LACP_CONDITIONS = {
     BondCase.EARLY_LACP: "LACP reacts sooner",
     BondCase.LONG_SUSPENSION: "LACP suspends the bond for longer",
@@ -26,9 +29,13 @@ _LACP_REASON = (
     "this expectation fails if {} ({}); Linux removes a silent member after 60 to 90 s, or after 2 to 3 s at "
     "the fast rate, so widen the bound or the time window"
 )
+_MONITOR_REASON = (
+    "this expectation fails if a bond loses the first report after its links return, before its link monitor "
+    "has run ({}); widen the bound or the time window"
+)
 _MLAG_REASON = (
-    "the MLAG peers differ in their VLANs or MTU, and the expectation in line {} fails if the traffic takes "
-    "the member that forwards it ({}); use the same settings on both peers"
+    "the MLAG peers differ in their VLANs or MTU, and {} if the traffic takes a member that forwards it; "
+    "use the same settings on both peers"
 )
 
 
@@ -39,9 +46,13 @@ def find_failing_bond_cases(variations: Variations) -> Iterator[Assumption]:
         for case, verdict in _failures(variations, _LACP_CONDITIONS):
             reason = _LACP_REASON.format(_LACP_CONDITIONS[case], verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
+    if _may_restart_static_bond(plan):
+        for _, verdict in _failures(variations, (BondCase.LATE_MONITOR,)):
+            reason = _MONITOR_REASON.format(verdict.got)
+            yield as_counterexample(random_outcome(plan, verdict, reason, "link-monitor"))
     if merged := [item for item in plan.assumptions if item.parameter("subject") == MERGED_SETTINGS]:
-        for _, verdict in _failures(variations, (BondCase.FIRST_PEER, BondCase.SECOND_PEER)):
-            reason = _MLAG_REASON.format(verdict.expectation.where.line, verdict.got)
+        for effect in _describe_peer_failures(variations):
+            reason = _MLAG_REASON.format(effect)
             yield from (as_counterexample(replace(item, reason=reason)) for item in merged)
 
 
@@ -54,13 +65,35 @@ def _may_time_out(plan: Plan) -> bool:
     return any(item.effective_loss == 1 for end in plan.impaired_ever for item in end.impairments)
 
 
+def _may_restart_static_bond(plan: Plan) -> bool:
+    """Return whether a plan has a balance-rr or balance-xor bond, and a step that can bring it up."""
+    is_static = any(bond.partner is not None and not bond.options.runs_lacp for bond in plan.bonds)
+    return is_static and any(action.kind in _RETURNS for action in plan.actions)
+
+
 def _failures(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tuple[BondCase, Verdict]]:
-    """Yield each verdict that fails in one of the cases. A case that changes nothing is not predicted."""
+    """Yield each verdict that fails in one of the cases."""
+    for case, outcome in _predict_cases(variations, cases):
+        yield from ((case, verdict) for verdict in outcome.verdicts if verdict.status is Status.FAILED)
+
+
+def _describe_peer_failures(variations: Variations) -> Iterator[str]:
+    """State what happens if the MLAG ports forward more. They can then form a loop, for example."""
+    try:
+        for _, outcome in _predict_cases(variations, (BondCase.FIRST_PEER, BondCase.SECOND_PEER)):
+            if failed := failed_expectations(outcome):
+                yield f"the expectation in line {failed[0].where.line} fails"
+            elif outcome.status is not Status.PASSED:
+                yield "the model cannot confirm the pass"
+    except HarnessError:
+        yield "the scenario becomes invalid"
+
+
+def _predict_cases(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tuple[BondCase, Outcome]]:
+    """Yield the outcome of each case that changes the plan. Raises ScenarioError."""
     tried = [variations.plan]
     for case in cases:
         plan = variations.plan_like(replace(variations.variant, bond_case=case))
         if plan not in tried:
             tried.append(plan)
-            for verdict in predict_or_interrupt(plan).outcome.verdicts:
-                if verdict.status is Status.FAILED:
-                    yield case, verdict
+            yield case, predict_or_interrupt(plan).outcome

@@ -88,3 +88,24 @@ def test_silent_member_without_traffic_is_a_missed_fault(tmp_path, silence, is_m
     planned = plan(tmp_path, "mode: 802.3ad", silence, CLUSTER, duration="110s")
     (variant,) = load(planned.file).variants
     assert bool(list(find_missed_faults(variant, predict_or_interrupt(planned)))) is is_missed
+
+
+@pytest.mark.parametrize("cast", ["unicast", "multicast"])
+@pytest.mark.parametrize(("member", "result"), [("eno1", "none"), ("eno2", "all")])
+def test_routed_frames_are_hashed_with_the_address_of_the_router(tmp_path, cast, member, result):
+    # With a kernel bond, the first member carries the traffic of all four hosts in both directions.
+    text = f"""
+        scenario: a silent member in front of a router
+        source: made for this test
+        duration: 5s
+        network:
+          switches: {{a: {{profile: unmanaged}}, b: {{profile: unmanaged}}}}
+          routers: {{r1: {{nics: {{eth0: {{on: a}}, eth1: {{on: b}}}}, routes: on}}}}
+          nodes: {{n1: {{bond: {{mode: balance-xor, on: [a, a]}}}}, m: {{count: 4, on: b}}}}
+        traffic: {{data: {{mesh: [n1, m], group: 239.1.1.1, ttl: 4}}}}
+        timeline: [{{at: 2s, silence: {{between: [n1.{member}, a]}}}}]
+        expect:
+          - {{deliver: data, by: {cast}, senders: n1, from: 3s, until: 4.5s, result: {result}}}
+          - {{deliver: data, by: {cast}, to: n1, from: 3s, until: 4.5s, result: {result}}}
+    """
+    assert statuses(plan_of(tmp_path, text)) == [Status.PASSED] * 2

@@ -1,4 +1,4 @@
-"""The passes that depend on the phase of LACP, on merged MLAG settings or on path MTU discovery."""
+"""The passes that depend on a bond's timers, on merged MLAG settings or on path MTU discovery."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ CODES = {Code.RANDOM_OUTCOME, Code.MLAG_PORT, Code.ROUTER_FORWARDING}
 
 
 def withholding_codes(network, expectation, traffic=MESH, **keys):
-    """Return the codes of the counterexamples to an expectation about unicast from n1, which must be met."""
+    """Return the codes of the counterexamples to an expectation that is met, by default for unicast."""
     expect = [{"deliver": "feed", "by": "unicast", "senders": "n1", **expectation}]
     keys["accept"] = [{"code": "lasting-harm", "subject": "feed", "why": "only one direction is checked"}]
     variant, plan = planned(network=network, traffic={"feed": traffic}, expect=expect, **keys)
@@ -39,6 +39,7 @@ def lacp_codes(rate, link, restore_s, window, result):
     return withholding_codes(network, expectation, traffic, timeline=timeline, duration=f"{restore_s + 40}s")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rate", "window", "result", "is_withheld"),
     [
@@ -55,12 +56,37 @@ def test_silent_member_can_be_removed_one_interval_early(rate, window, result, i
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("window", "result", "is_withheld"),
     [((111, 130), "none", True), ((137, 150), "all", True), ((141, 150), "all", False)],
 )
 def test_suspended_bond_can_recover_at_any_time_within_an_interval(window, result, is_withheld):
     codes = lacp_codes("slow", "n1", 110, window, result)
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+RESTART = [{"at": "46.4s", "restart_node": "n1"}]
+OUTAGE = [{"at": "41.4s", "link_down": ["n1", "sw"]}, {"at": "46.4s", "link_up": ["n1", "sw"]}]
+
+
+@pytest.mark.parametrize(
+    ("bond", "timeline", "from_s", "is_withheld"),
+    [
+        ({"mode": "balance-xor"}, RESTART, 47, True),
+        ({"mode": "balance-xor"}, RESTART, 57, False),
+        ({"mode": "balance-rr"}, OUTAGE, 57, True),
+        ({"mode": "balance-rr", "resend_igmp": 2}, OUTAGE, 47, False),
+    ],
+)
+def test_static_bond_can_lose_the_first_report_after_its_links_return(bond, timeline, from_s, is_withheld):
+    network = {
+        "switches": {"sw": {"profile": "class-c"}},
+        "routers": {"r1": {"on": "sw", "querier": {"version": 2}}},
+        "nodes": {"n1": {"bond": {"on": ["sw", "sw"], **bond}, "igmp_version": 2}, "n2": {"on": "sw"}},
+    }
+    expectation = {"by": "multicast", "senders": "n2", "from": f"{from_s}s", "result": "all"}
+    codes = withholding_codes(network, expectation, timeline=timeline, duration="70s")
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 

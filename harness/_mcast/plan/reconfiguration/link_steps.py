@@ -232,7 +232,7 @@ class ChangingLinkSteps(LinkSteps):
         old_aggregates = self._aggregates
         old_members = {wire.key: self._member_of(wire) for wire in self._wires}
         self._use_network(state.names, network)
-        self._aggregates = Aggregates(network.aggregates, old_aggregates.case)
+        self._aggregates = Aggregates(network.aggregates)
         self._impairments = Impairments((), self._aggregates)
         self._power = self._power.for_links(self._cables, network.aggregates, network.wiring.live_ports)
         self._peer_links.use_network(network)

@@ -205,6 +205,7 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
                 variant.profiles,
                 model,
                 runs_programs=bool(origin.scenario.programs),
+                bond_case=origin.bond_case,
             )
             if ipv6:
                 network = with_ipv6(network, variant.scenario.network, names, errors, variant.profiles)

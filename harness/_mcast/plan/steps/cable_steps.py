@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import permutations
 
 from _mcast.assumptions import AssumptionCode
-from _mcast.scenario.sections.bonds import BondCase, BondMode, LacpRate
+from _mcast.scenario.sections.bonds import BondMode, LacpRate
 from _mcast.scenario.sections.links import CableDirection, Impair, LinkSilence
 from _mcast.scenario.sections.timeline import Step
 from _mcast.scenario.unsupported import PARTITION
@@ -72,10 +72,6 @@ class LinkSteps:
         self._cables = (*host_cables(wired, network.bonds), *map(link_cable, network.links))
         self._labels = network.labels()
         self._bond_names = BondNames(names, network, self._matching)
-
-    def select_case(self, case: BondCase) -> None:
-        """Select how the bonds react to the following steps."""
-        self._aggregates.case = case
 
     def until(self, at_s: float) -> Iterator[tuple[float, Loc, Change]]:
         """Yield the changes in bonds' active member links that are due by ``at_s``.

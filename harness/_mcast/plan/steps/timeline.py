@@ -121,7 +121,6 @@ class Timeline:
 
     def read(self, variant: LoadedVariant) -> tuple[Action, ...]:
         """Return all actions sorted by time. Simultaneous steps stay in file order."""
-        self._cables.select_case(variant.bond_case)
         actions = [
             _link_action(self._in_union(change), 0.0, variant.where(loc).line)
             for loc, change in self._cables.start(variant.scenario.speed)

@@ -41,6 +41,8 @@ _NEGOTIATION_S = 3.0
 """The time from link-up until a bond that had no members forwards (2.7 to 3.1 s with Linux 6.1)."""
 _RETRY_S, _SHORT_RETRY_S = 6.0, 3.0
 """The longest and the shortest time for which an expired member sends LACPDUs every second (measured)."""
+_MONITOR_LAG_S = 0.001
+"""The time by which a late link monitor follows the other end's, so that it misses that end's report."""
 _SIDES = (0, 1)
 """The host's end and the switch's end of an aggregate."""
 _IGMP = 2
@@ -72,6 +74,7 @@ class Aggregate:
     """Whether the scenario describes the aggregate with ``bond``, instead of as two port-channels."""
     has_named_port: bool = False
     """Whether a ``bond`` leads to a named port-channel, whose hash policy is its own."""
+    case: BondCase = BondCase.USUAL
 
     @property
     def is_round_robin(self) -> bool:
@@ -100,16 +103,13 @@ def describe_bond(bond: Bond) -> str:
 def with_negotiation_times(
     switches: tuple[PlanSwitch, ...], aggregates: Iterable[Aggregate], tree_ports: Collection[tuple[str, str]]
 ) -> tuple[PlanSwitch, ...]:
-    """Give the port of each LACP bond its negotiation time, unless the computed spanning tree controls it.
-
-    Unlike the other modes, 802.3ad waits for its updelay even if the bond has no other member.
-    """
+    """Give the port of each bond its negotiation time, unless the computed spanning tree controls it."""
     times_s: dict[tuple[str, str], float] = {}
     for aggregate in aggregates:
-        if aggregate.is_bond and aggregate.written.mode is BondMode.LACP:
+        if aggregate.is_bond and (time_s := _negotiation_time_s(aggregate)):
             for end in aggregate.ends[1::2]:
                 if (end.device, end.port) not in tree_ports:
-                    times_s[end.device, end.port] = _NEGOTIATION_S + aggregate.written.updelay_s
+                    times_s[end.device, end.port] = time_s
     if not times_s:
         return switches
     found = []
@@ -119,6 +119,18 @@ def with_negotiation_times(
         )
         found.append(replace(switch, ports=tuple(ports)))
     return tuple(found)
+
+
+def _negotiation_time_s(aggregate: Aggregate) -> float:
+    """Return the time from link-up until a bond that had no members forwards.
+
+    Unlike the other modes, 802.3ad waits for its updelay even if the bond has no other member.
+    """
+    bond = aggregate.written
+    if bond.mode is BondMode.LACP:
+        return _NEGOTIATION_S + bond.updelay_s
+    interval_s = bond.mii_interval_s or bond.arp_interval
+    return interval_s + _MONITOR_LAG_S if interval_s and aggregate.case is BondCase.LATE_MONITOR else 0.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -186,8 +198,7 @@ class _Timer:
 class Aggregates:
     """Tracks the state of aggregated bonds during a scenario. Calls must be made in chronological order."""
 
-    def __init__(self, found: Iterable[Aggregate], case: BondCase = BondCase.USUAL) -> None:
-        self.case = case
+    def __init__(self, found: Iterable[Aggregate]) -> None:
         self._found: Mapping[str, Aggregate] = {aggregate.host: aggregate for aggregate in found}
         self._by_end = {end: aggregate for aggregate in self._found.values() for end in aggregate.ends}
         self._states: dict[tuple[str, int], _State] = {}
@@ -384,8 +395,9 @@ class Aggregates:
         slow_from_s = max(state.overdue_s for state in states) + _RETRY_S
         if at_s <= slow_from_s:
             return at_s
-        if self.case in _EARLY_CASES and member.aggregate.written.lacp_rate is LacpRate.SLOW:
-            return at_s if self.case is BondCase.EARLY_LACP else at_s + SLOW_INTERVAL_S
+        case = member.aggregate.case
+        if case in _EARLY_CASES and member.aggregate.written.lacp_rate is LacpRate.SLOW:
+            return at_s if case is BondCase.EARLY_LACP else at_s + SLOW_INTERVAL_S
         return at_s + (slow_from_s - at_s) % SLOW_INTERVAL_S
 
     def _skip_updelay(self, aggregate: Aggregate, side: int, at_s: float) -> None:
@@ -410,7 +422,7 @@ class Aggregates:
         if written.mode is BondMode.LACP and any(deaf):
             rate = aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)
             timeout_s, retry_s = LACP_TIMEOUTS_S[rate], _RETRY_S
-            if self.case in _EARLY_CASES:
+            if aggregate.case in _EARLY_CASES:
                 timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], _SHORT_RETRY_S
             if deaf[side]:
                 return timeout_s, f"no LACPDU received for {seconds(LACP_TIMEOUTS_S[rate])}"

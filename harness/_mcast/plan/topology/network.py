@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
+from _mcast.scenario.sections.bonds import BondCase
 from _mcast.scenario.sections.links import SpanningTree as WrittenTree
 from _mcast.scenario.sections.network import Network, Nodes, Router
 from _mcast.scenario.sections.nics import Plugged
@@ -122,6 +123,7 @@ def plan_network(
     model: PortModel | None = None,
     *,
     runs_programs: bool = False,
+    bond_case: BondCase = BondCase.USUAL,
 ) -> PlannedNetwork:
     """Resolve a network, collecting errors and omitting the devices that have them.
 
@@ -170,7 +172,8 @@ def plan_network(
     }
     shared = apply_shared_queriers(tuple(planned), entries, errors)
     refined = apply_port_filters(shared, entries, errors, hosts, network.subnet6, wiring.mlag_ports)
-    aggregates = tuple(_aggregates(devices, hosts, links) if model is None else wiring.aggregates)
+    found = _aggregates(devices, hosts, links) if model is None else wiring.aggregates
+    aggregates = tuple(replace(aggregate, case=bond_case) for aggregate in found)
     tree_ports = set() if settings is None else {link.b for link, _ in links} - settings.host_links
     return PlannedNetwork(
         switches=with_negotiation_times(delays.apply(refined, settings), aggregates, tree_ports),

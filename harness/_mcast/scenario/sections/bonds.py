@@ -50,6 +50,8 @@ class BondCase(Enum):
     """LACP times out as early as possible, and a suspended bond recovers as soon as possible."""
     LONG_SUSPENSION = auto()
     """LACP times out as early as possible, and a suspended bond recovers as late as possible."""
+    LATE_MONITOR = auto()
+    """After all links of a static bond were down, the link monitor of one end needs a whole interval."""
     FIRST_PEER = auto()
     """An MLAG port carries what either peer carries. If the peers conflict, the first peer decides."""
     SECOND_PEER = auto()
