@@ -14,6 +14,7 @@ from _mcast.scenario.loader import LoadedVariant
 from .checks import with_review
 from .conclusion import conclude
 from .coverage import find_untested_recoveries
+from .excess_losses import find_excess_losses
 from .other_runs import reproduce, with_failing_run
 from .variations import Variations
 
@@ -67,11 +68,12 @@ def assess_so_far(
     The test can still check the later steps and harms. ``variations`` is None if the model cannot replay it.
     ``sent_from_s`` is the time at which the test has started the stream.
     """
+    history = History(records, outcome.plan)
+    prediction = None if variations is None else reproduce(outcome, records)
     doubts = (
         *outcome.plan.doubtful_warnings,
-        *find_untested_recoveries(History(records, outcome.plan), sent_from_s),
+        *find_untested_recoveries(history, sent_from_s),
+        *find_excess_losses(outcome, history, prediction),
     )
     outcome = replace(outcome, review=Review(doubts=doubts))
-    return (
-        outcome if variations is None else with_failing_run(outcome, reproduce(outcome, records), variations)
-    )
+    return outcome if variations is None else with_failing_run(outcome, prediction, variations)
