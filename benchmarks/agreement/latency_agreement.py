@@ -78,7 +78,8 @@ def draw_path(seed: int) -> dict[str, Any]:
 
 def latencies_us(history: History) -> list[int]:
     """Return the sorted latencies of the datagrams of "feed" that have arrived."""
-    return sorted(delay for delay in history.flow(1, "tx").delays("rx").microseconds if delay >= 0)
+    flow = history.flow(1, "tx")
+    return sorted(flow.delays("rx", flow.heard["rx"], 0, flow.count))
 
 
 def percentiles(values: list[int]) -> list[int]:

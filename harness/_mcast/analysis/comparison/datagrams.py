@@ -13,7 +13,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from _mcast.plan.types.model import Plan, PlanStream
-from ..observations.history import Flow, History
+from ..observations.flows import Flow
+from ..observations.history import History
 from ..observations.schedule import due
 from ..observations.spans import Spans, intersect, size, subtract
 from .series import Span

@@ -7,10 +7,9 @@ does not depend on expectations.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable
 from copy import copy
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import cached_property
 
 from _mcast.plan.neighbours import resolved_in_earlier_release
@@ -21,7 +20,7 @@ from _mcast.plan.workloads.transit import real_time_resolution_s, virtual_time_r
 from .boots import BootError, BootRecord
 from .cluster_log import ClusterLog, continue_numbers
 from .connection_log import ConnectionLog
-from .delays import Delays, collect_delays, no_delays
+from .flows import Flow
 from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault
 from .membership import MembershipLog
 from .model import (
@@ -70,42 +69,6 @@ REPORTED_EVERY_REAL_S = 0.2
 The value is twice the lab's reporting interval.
 """
 _ROUNDING_S = 1e-6
-_MAX_COUNT = 255
-_INCREMENT = bytes(min(number + 1, _MAX_COUNT) for number in range(_MAX_COUNT + 1))
-"""A ``bytes.translate`` table that adds 1 to each datagram's delivery count, up to a maximum of 255."""
-
-
-@dataclass(slots=True)
-class Flow:
-    """The delivery results for one sender's datagrams of one stream.
-
-    ``heard[receiver][n]`` counts how often the receiver's socket got datagram n, saturating at 255.
-    ``flooded[host][n]`` counts how often it reached the interface of a host that had not joined. ``refused``
-    lists the ranges of datagrams that the kernel rejected, each with its error.
-    """
-
-    count: int
-    heard: dict[str, bytearray] = field(default_factory=dict)
-    flooded: dict[str, bytearray] = field(default_factory=dict)
-    sent: Spans = ()
-    refused: tuple[tuple[int, int, str], ...] = ()
-    overflow: dict[str, Counter[int]] = field(default_factory=dict)
-    """The copies of each datagram at each host that exceed the limit of 255."""
-    timed: list[Arrived] = field(default_factory=list, compare=False, repr=False)
-    """The records that have delays. Most expectations do not need them, so they are indexed on demand."""
-    longest_delay_us: int = field(default=0, compare=False)
-    _delays: dict[str, Delays] | None = field(default=None, init=False, compare=False, repr=False)
-
-    def delays(self, receiver: str) -> Delays:
-        """Return the delays and the order of the datagrams that a host has received."""
-        if self._delays is None:
-            self._delays = collect_delays(self.timed, self.count)
-        return self._delays.get(receiver) or no_delays(self.count)
-
-    def duplicates(self, receiver: str) -> int:
-        """Return how many datagrams the receiver's socket got more than once."""
-        row = self.heard.get(receiver)
-        return 0 if row is None else len(row) - row.count(0) - row.count(1)
 
 
 class History:
@@ -248,24 +211,10 @@ class History:
 
     def _arrived(self, record: Arrived) -> None:
         flow = self._flows.get((record.stream, record.sender))
-        sequence, count = record.sequence, record.count
-        if flow is None or not 0 <= sequence < sequence + count <= flow.count:
-            self.strays += count
-            return
-        if record.delays_us:
-            flow.timed.append(record)
-            flow.longest_delay_us = max(flow.longest_delay_us, *record.delays_us)
-        for rows, hosts in ((flow.heard, record.hosts), (flow.flooded, record.flooded)):
-            for host in hosts:
-                row = rows.get(host)
-                if row is None:
-                    rows[host] = row = bytearray(flow.count)
-                if count > 1:
-                    row[sequence : sequence + count] = row[sequence : sequence + count].translate(_INCREMENT)
-                elif row[sequence] < _MAX_COUNT:
-                    row[sequence] += 1
-                else:
-                    flow.overflow.setdefault(host, Counter())[sequence] += 1
+        if flow is not None and 0 <= record.sequence < record.sequence + record.count <= flow.count:
+            flow.add(record)
+        else:
+            self.strays += record.count
 
     def _take_sent(self, sent: dict[tuple[int, str], list[Sent]]) -> None:
         for key, records in sent.items():

@@ -11,12 +11,11 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import chain, compress
+from itertools import chain
 
 from _mcast.plan.types.model import UNBOUNDED, DelayBounds, ExpectDelivery, ExpectMatrix
 from _mcast.plan.workloads.transit import longest_transit_s
 from _mcast.scenario.source.duration import text as seconds
-from ..observations.delays import UNKNOWN
 from ..observations.history import History
 from . import phrases
 from .delivery import LATE, delivering_pairs
@@ -103,11 +102,13 @@ class _Meter:
         self._expectation = expectation
         self._pair = pair
         self._path = f"from {pair.sender} to {pair.receiver}"
-        self._delays = history.flow(pair.stream.number, pair.sender).delays(pair.receiver)
-        self._values = self._delays.microseconds[:0]
-        for row, start, end in pair.parts:
-            part = self._delays.microseconds[start:end]
-            self._values.extend(compress(part, row[start:end]) if row.count(0, start, end) else part)
+        self._flow = history.flow(pair.stream.number, pair.sender)
+        self._count = pair.judged - pair.missing()
+        delays = chain.from_iterable(self._flow.delays(pair.receiver, *part) for part in pair.parts)
+        has_percentile = any(bounds.percentile is not None for bounds in expectation.delay_bounds.values())
+        self._histogram = Counter(delays if has_percentile else ())
+        """The number of datagrams with each delay. Counting is slow, and only a percentile needs it."""
+        self._distinct = sorted(self._histogram or set(delays))
         self._stall_s = longest_delay_s(history, expectation.subject.until_s) if history.is_real_time else 0.0
         relays = min(len(history.plan.relayed), _MAX_RELAYS)
         self._added = round((history.resolution_s + (1 + relays) * self._stall_s) * _US)
@@ -115,10 +116,10 @@ class _Meter:
 
     def describe_missing_data(self) -> str:
         """State why the datagrams cannot show that the bounds are met, or return an empty string."""
-        if UNKNOWN in self._values:
+        if self._count and not self._flow.is_timed:
             return "the run has not recorded the delays"
         compares = self._expectation.jitter is not None or self._expectation.reordered is not None
-        if len(self._values) < (2 if compares else 1):
+        if self._count < (2 if compares else 1):
             return f"too few datagrams arrived {self._path} to measure their timing"
         return ""
 
@@ -132,22 +133,21 @@ class _Meter:
             highest = self._percentile(latency.percentile)
             yield self._compare("latency", latency, highest, removed)
             if latency.percentile is None and latency.at_least_s:
-                yield self._compare("latency", latency, min(self._values), removed, rank="lowest")
+                yield self._compare("latency", latency, self._distinct[0], removed, rank="lowest")
         if (jitter := self._expectation.jitter) is not None:
-            lowest = min(self._values)
             removed += round(self._history.guard_s * _US) if self._history.is_real_time else self._added
-            yield self._compare("jitter", jitter, self._percentile(jitter.percentile), removed, base=lowest)
+            highest = self._percentile(jitter.percentile)
+            yield self._compare("jitter", jitter, highest, removed, base=self._distinct[0])
         if self._expectation.reordered is not None:
             yield self._reordering(*self._expectation.reordered)
 
     def _percentile(self, percentile: float | None) -> int:
         """Return the lowest delay that the given percentage of the datagrams does not exceed."""
         if percentile is None:
-            return max(self._values)
-        rank = max(1, math.ceil(round(len(self._values) * percentile / 100, 6)))
-        counts = Counter(self._values)
-        for delay in sorted(counts):
-            rank -= counts[delay]
+            return self._distinct[-1]
+        rank = max(1, math.ceil(round(self._count * percentile / 100, 6)))
+        for delay in self._distinct:
+            rank -= self._histogram[delay]
             if rank <= 0:
                 break
         return delay
@@ -186,17 +186,19 @@ class _Meter:
 
     def _first_above(self, limit: int) -> int:
         numbers = chain.from_iterable(range(start, end) for _, start, end in self._pair.parts)
-        return next(number for number in numbers if self._delays.microseconds[number] > limit)
+        delays = self._flow.delays_us[self._pair.receiver]
+        return next(number for number in numbers if delays[number] > limit)
 
     def _reordering(self, least: int, most: int) -> _Reading:
-        numbers = [number for number in self._delays.reordered if self._pair.covers(number)]
+        reordered = self._flow.reordered.get(self._pair.receiver, ())
+        numbers = [number for number in reordered if self._pair.covers(number)]
         count = len(numbers)
         # After a stall, the lab sends the overdue datagrams at once, so that they can overtake each other.
         is_doubtful = self._stall_s and longest_transit_s(self._history.plan)
         return _Reading(
             pair=self._pair,
             metric="reordering",
-            text=f"{count} of {len(self._values)} datagrams {self._path} arrived out of order",
+            text=f"{count} of {self._count} datagrams {self._path} arrived out of order",
             excess=max(count - most, least - count if least else -math.inf),
             is_wrong=not least <= count <= most,
             is_low=count < least,

@@ -18,7 +18,8 @@ from dataclasses import dataclass, replace
 from typing import assert_never
 
 from _mcast.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
-from ..observations.history import Flow, History
+from ..observations.flows import Flow
+from ..observations.history import History
 from ..observations.schedule import due
 from ..observations.spans import Spans, intersect, normalise, size, subtract
 

@@ -190,13 +190,13 @@ def _arrivals(
             if subject.audience is Audience.NAMED and (left := since_leave(history, stream, receiver)):
                 flooded = flooded[: left[0][0]]
             received |= int.from_bytes(flooded, "little")
-        if flow.longest_delay_us <= resolution:
+        delays, delay = flow.delays_us.get(receiver), 0
+        if delays is None or max(delays) <= resolution:
             undelayed |= received
             continue
-        delays, delay = flow.delays(receiver).microseconds, 0
         for number in compress(range(size), received.to_bytes(size, "little")):
             if abs(delays[number] - delay) > resolution:
-                delay = max(0, delays[number])
+                delay = delays[number]
             sent = _ticks(stream.sent_at(number))
             yield sent + delay, sent
     first = first_due(stream, subject.from_s)

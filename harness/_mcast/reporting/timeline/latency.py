@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Container, Iterator, Sequence
-from itertools import cycle
+from itertools import pairwise
 
+from _mcast.analysis.observations.flows import Flow
 from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.schedule import first_due
 from _mcast.analysis.verdicts.pairs import select
 from _mcast.plan.types.model import UNBOUNDED, ExpectDelivery, ExpectMatrix, PlanStream
 from _mcast.plan.workloads.transit import longest_transit_s
@@ -58,22 +60,24 @@ def _ranges(
     history: History, streams: Sequence[PlanStream], receivers: Container[str]
 ) -> tuple[tuple[int, float, float], ...]:
     width_s = history.plan.duration_s / INTERVALS
-    found: dict[int, tuple[int, int]] = {}
+    found: dict[int, set[int]] = {}
     for stream in streams:
-        for record in (
-            record for sender in stream.senders for record in history.flow(stream.number, sender).timed
-        ):
-            hosts = record.hosts + record.flooded
-            delays = [delay for host, delay in zip(hosts, cycle(record.delays_us)) if host in receivers]
-            if not delays:
-                continue
-            first_s, last_s = (
-                stream.sent_at(record.sequence),
-                stream.sent_at(record.sequence + record.count - 1),
-            )
-            if record.count == 1:  # a competing sender transmits later than scheduled
-                first_s = last_s = max(first_s, record.at_s - min(record.delays_us) / 1e6)
-            for interval in range(int(first_s / width_s), int(last_s / width_s) + 1):
-                delays_so_far = (*delays, *found.get(interval, ()))
-                found[interval] = min(delays_so_far), max(delays_so_far)
-    return tuple((interval, low / 1e6, high / 1e6) for interval, (low, high) in sorted(found.items()))
+        edges = [first_due(stream, interval * width_s) for interval in range(INTERVALS + 1)]
+        for sender in stream.senders:
+            flow = history.flow(stream.number, sender)
+            for interval, (start, end) in enumerate(pairwise(min(edge, flow.count) for edge in edges)):
+                if start < end and flow.is_timed:
+                    found.setdefault(interval, set()).update(_extremes(flow, receivers, start, end))
+    return tuple(
+        (interval, min(delays) / 1e6, max(delays) / 1e6)
+        for interval, delays in sorted(found.items())
+        if delays
+    )
+
+
+def _extremes(flow: Flow, receivers: Container[str], start: int, end: int) -> Iterator[int]:
+    """Yield the lowest and the highest delay of the datagrams in [start, end) at each receiver."""
+    for host, row in (*flow.heard.items(), *flow.flooded.items()):
+        if host in receivers and row.count(0, start, end) < end - start:
+            delays = set(flow.delays(host, row, start, end)) if host in flow.delays_us else {0}
+            yield from (min(delays), max(delays))

@@ -114,6 +114,35 @@ def test_only_the_first_copy_counts_for_the_latency_and_the_order():
     assert status_of("latency: {at_most: 1ms}, reordered: 0", [*arrivals([1]), copy]) is PASSED
 
 
+@pytest.mark.parametrize(
+    ("late", "bound", "status"),
+    [
+        ({"hosts": ("n3", "n2"), "delays_us": (9000, 1000)}, "1ms", PASSED),
+        ({"hosts": ("n3", "n2"), "delays_us": (1000, 9000)}, "1ms", FAILED),
+        ({"hosts": ("n2", "n2"), "delays_us": (1000, 9000)}, "1ms", PASSED),
+        ({"flooded": ("n2",), "delays_us": (1000, 9000)}, "1ms", PASSED),
+        ({"flooded": ("n2",), "delays_us": (9000, 1000)}, "1ms", FAILED),
+        ({"delays_us": (5_000_000_000,)}, "4999s", FAILED),
+        ({"delays_us": (5_000_000_000,)}, "5000s", PASSED),
+    ],
+)
+def test_each_host_gets_the_delay_of_its_first_copy(late, bound, status):
+    *records, last = arrivals([1])
+    assert status_of(f"latency: {{at_most: {bound}}}", [*records, replace(last, **late)]) is status
+
+
+@pytest.mark.parametrize(("delay_us", "status"), [(0, FAILED), (1000, PASSED)])
+def test_record_of_consecutive_datagrams_applies_its_delay_to_each(delay_us, status):
+    sent, first, *_ = arrivals([0])
+    records = [sent, replace(first, count=10, delays_us=(delay_us,))]
+    assert status_of("latency: {at_least: 1ms}", records) is status
+
+
+def test_lost_datagram_has_no_delay():
+    records = [record for record in arrivals([1]) if getattr(record, "sequence", None) != 5]
+    assert status_of("latency: {at_least: 1ms}", records, result="{loss: {at_most: 10%}}") is PASSED
+
+
 @pytest.mark.parametrize("keys", ["latency: {at_most: 1s}", "jitter: {at_most: 1s}", "reordered: 0"])
 def test_timing_bound_does_not_pass_without_data(keys):
     sent, *arrived = arrivals([1])
