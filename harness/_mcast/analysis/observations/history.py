@@ -96,7 +96,7 @@ class History:
         self.port_states: list[PortState] = []
         self.queue_loads: list[QueueLoad] = []
         self.repeaters: dict[int, list[str]] = {}
-        """The hosts that have sent duplicates of other hosts' datagrams, keyed by stream number."""
+        """The hosts that have sent copies of other hosts' datagrams, keyed by stream number."""
         self.reassembly: dict[tuple[str, int], list[ReassemblyState]] = {}
         """The changes of each reassembly memory, keyed by host and IP version."""
         self.boot_errors: list[BootError] = []

@@ -94,7 +94,7 @@ class Arrived:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Repeated:
-    """The first duplicate of a stream's datagram that ``host`` has sent with its own source address."""
+    """The first time that a program or a redirection on ``host`` sent another host's datagram of a stream."""
 
     at_s: float
     stream: int

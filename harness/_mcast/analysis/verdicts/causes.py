@@ -96,14 +96,10 @@ def _ring_traces(history: History, cluster: PlanTool, first: Violation) -> Itera
 
 def explain_duplicates(history: History, pair: Pair, at_s: float) -> str:
     """Name the hosts or the link that duplicate the frames between two hosts. Return "" if there is none."""
-    if repeaters := sorted(history.repeaters.get(pair.stream.number, ())):
-        cause = f"The duplicates are copies that {phrases.listed(repeaters)} sent"
-        is_storm = len(repeaters) > 1 and pair.duplicates() > _STORM_FACTOR * pair.duplicated()
-        return (
-            f"{cause}. These hosts repeat each other's copies, which is a packet storm."
-            if is_storm
-            else f"{cause}."
-        )
+    repeaters = sorted(history.repeaters.get(pair.stream.number, ()))
+    repeated = f"The duplicates are copies that {phrases.listed(repeaters)} sent" if repeaters else ""
+    if len(repeaters) > 1 and pair.duplicates() > _STORM_FACTOR * pair.duplicated():
+        return f"{repeated}. These hosts repeat each other's copies, which is a packet storm."
     network = NetworkState(history, at_s)
     directions = [(pair.sender, pair.receiver)]
     if pair.stream not in history.plan.streams:  # a tool also gets two replies if its request is duplicated
@@ -113,7 +109,7 @@ def explain_duplicates(history: History, pair: Pair, at_s: float) -> str:
             impairments, _ = network.impairments(End(device=hop.device, port=hop.port), at_s)
             if hop.kind is HopKind.CABLE and hop.cause and any(item.duplicate for item in impairments):
                 return hop.cause
-    return ""
+    return f"{repeated}." if repeaters else ""
 
 
 def combine_causes(explanation: Explanation, known: str) -> str:

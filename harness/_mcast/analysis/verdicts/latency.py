@@ -1,8 +1,8 @@
 """Evaluation of the latency, the jitter and the order of the first copies that each receiver gets.
 
-A lab can only add time to a delay, so each measured value yields a range that contains the true value. In
-real time, a bound within that range makes the result inconclusive. In the model and in virtual time, the
-range is a few microseconds wide, and a value passes if any part of its range is within the bounds.
+A lab in real time can only add time to a delay, so each measured value yields a range that contains the true
+value. A bound within that range makes the result inconclusive. The model and a lab in virtual time add no
+time, so only the rounding of their timestamps is tolerated.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from .model import Status
 from .pairs import Pair, Violation
 
 _US = 1_000_000
+_ROUNDING_US = 1
 _MAX_RELAYS = 3
 """The number of relayed links on one path for which a delay of the test host is counted again."""
 
@@ -109,10 +110,13 @@ class _Meter:
         self._histogram = Counter(delays if has_percentile else ())
         """The number of datagrams with each delay. Counting is slow, and only a percentile needs it."""
         self._distinct = sorted(self._histogram or set(delays))
-        self._stall_s = longest_delay_s(history, expectation.subject.until_s) if history.is_real_time else 0.0
-        relays = min(len(history.plan.relayed), _MAX_RELAYS)
-        self._added = round((history.resolution_s + (1 + relays) * self._stall_s) * _US)
+        self._stall_s = 0.0
+        self._added = _ROUNDING_US
         """The time that the lab can have added to a delay."""
+        if history.is_real_time:
+            self._stall_s = longest_delay_s(history, expectation.subject.until_s)
+            relays = min(len(history.plan.relayed), _MAX_RELAYS)
+            self._added = round((history.resolution_s + (1 + relays) * self._stall_s) * _US)
 
     def describe_missing_data(self) -> str:
         """State why the datagrams cannot show that the bounds are met, or return an empty string."""

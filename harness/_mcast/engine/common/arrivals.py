@@ -32,8 +32,8 @@ class ArrivalBuffer:
     def __len__(self) -> int:
         return len(self._arrivals)
 
-    def add(self, key: DatagramKey, host: str, at_s: float, delay_us: int, is_flooded: bool = False) -> bool:
-        """Note one copy of a datagram. Return whether it is newer than all that the host has received."""
+    def add(self, key: DatagramKey, host: str, at_s: float, delay_us: int, is_flooded: bool = False) -> None:
+        """Note one copy of a datagram."""
         arrival = self._arrivals.get(key)
         if arrival is None:
             arrival = self._arrivals[key] = _Arrival(at_s)
@@ -46,10 +46,9 @@ class ArrivalBuffer:
         else:
             arrival.hosts.append(host)
             arrival.delays_us.append(delay_us)
-        return is_newest
 
     def advance(self, key: DatagramKey, host: str) -> bool:
-        """Note only the order of a datagram. The result is the same as for ``add``."""
+        """Note only the order of a datagram. Return whether it is the newest that the host has received."""
         stream, sender, sequence = key
         if sequence <= self._highest.get((stream, sender, host), -1):
             return False

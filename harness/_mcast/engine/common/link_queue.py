@@ -26,7 +26,9 @@ _VLAN_TAGS = (b"\x81\x00", b"\x88\xa8")
 _WITHOUT_OPTIONS = 0x45
 _LENGTH, _PORTS = struct.Struct("!H"), struct.Struct("!HH")
 _IPV6_HEADER, _FRAGMENT_HEADER = 40, 8
-_PAYLOAD_OFFSETS = tuple(outer + inner for outer in (0, *HEADERS.values()) for inner in (42, 62, 70))
+_PAYLOAD_OFFSETS = tuple(
+    outer + _ETHERNET_HEADER + inner for outer in (0, *HEADERS.values()) for inner in probe.PACKET_OFFSETS
+)
 """The offset of the UDP payload in a frame with IPv4, with IPv6, and with an IPv6 fragment header.
 
 The frame can be inside a VXLAN packet.

@@ -254,6 +254,11 @@ class Flush:
     with_logs: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class WaitForQdiscs:
+    """A request to run the lab until the hosts' ``tc`` queues have sent the frames that they hold now."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RecordMulticast:
     """A request to record the flows and sockets of ``host``, or those of all hosts and their filters."""
@@ -319,6 +324,7 @@ Request = (
     | FollowPlan
     | Advance
     | Flush
+    | WaitForQdiscs
     | RecordMulticast
     | Call
     | SwitchStreams

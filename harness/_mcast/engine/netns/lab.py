@@ -22,8 +22,9 @@ from _mcast.errors import HarnessError, LabError
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.model import Action, Plan
 from _mcast.plan.workloads.real_programs import runs_real_programs
-from _mcast.plan.workloads.transit import longest_transit_s, real_time_resolution_s
+from _mcast.plan.workloads.transit import real_time_resolution_s
 from ..common.base import Emit, Options, PersistentLabSettings
+from ..common.guest import is_guest_kernel
 from ..common.priority import raised_priority
 from ..common.timeline import Timeline
 from .external.ports import ExternalPort
@@ -33,9 +34,11 @@ from .links.wiring import MakeWiring
 from .linux.namespaces import inside
 from .network.address_moves import move_address
 from .network.devices import Devices
+from .network.frames_in_transit import FramesInTransit
 from .persistent.live_timeline import LiveTimeline
 from .persistent.live_traffic import Deliveries, LiveTraffic
 from .recording.clock import Clock, to_microseconds
+from .recording.exact_time import exact_time
 from .recording.stalls import StallMonitor
 from .sandbox.node_power import NodePower
 from .sandbox.sandboxes import Sandboxes
@@ -46,6 +49,7 @@ from .workloads.connections import ConnectionProbes
 from .workloads.initial_joins import InitialJoins
 from .workloads.marking import ClusterMarks
 from .workloads.query_sniffers import QuerySniffers
+from .workloads.repeaters import Repeaters
 from .workloads.router_daemons import RouterDaemons
 from .workloads.traffic import TrafficSockets
 
@@ -59,9 +63,8 @@ if TYPE_CHECKING:
     from .workloads.multicast_watch.watch import MulticastWatch
     from .workloads.probes import Probes
 
-_QUIET_S = 0.002
-_ARRIVAL_LIMIT_S = 2.0
-"""The time, in seconds, to wait for frames after the scenario has ended, unless its links need longer."""
+_LAST_OUTPUT_S = 0.01
+"""The time, in real seconds, for which programs are still recorded after the end of the scenario."""
 _READ_SIZE = 1 << 16
 _SETTLE_LIMIT_S = 10.0
 _SETTLES_IN_S = 0.03
@@ -109,6 +112,8 @@ class Lab:
             plan.programs or plan.booted_nodes or options.controller or options.keep
         )
         devices.runs_programs |= devices.runs_user_programs
+        self._transit = FramesInTransit(plan, devices, self._loop, self._clock, emit)
+        self._repeaters = Repeaters(plan, devices, self._loop, self._clock, emit)
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
         self._sandboxes = Sandboxes.for_plan(plan, options.programs, options.images)
         self._power = NodePower(self._sandboxes, self._loop, plan.speed, plan.booted_nodes)
@@ -137,6 +142,7 @@ class Lab:
         self._booted: BootedNodes | None = None
         self._followers: list[Callable[[Action], None]] = [
             self._traffic.follow,
+            self._repeaters.follow,
             *(() if self._tools is None else (self._tools.follow,)),
             self._stalls.follow,
             self._update_sandboxes,
@@ -175,6 +181,8 @@ class Lab:
         self._marks.install()
         self._stack.callback(self._traffic.close)
         self._traffic.open(sends=self._options.controller is None)
+        self._stack.callback(self._repeaters.close)
+        self._repeaters.start()
         self._stack.callback(self._sandboxes.close)
         if self._tools is not None:
             self._stack.callback(self._tools.close)
@@ -216,10 +224,14 @@ class Lab:
         limit_s = _SETTLE_LIMIT_S + self._devices.longest_start_delay_s()
         self._loop.wait_for(self._devices.queriers_settled, limit_s, self._devices.describe_pending_queriers)
         # Let the first queries propagate before any join, so that the set of responders is deterministic.
-        self._propagate_frames()
-        learning_s = self._joining.join_all(self._propagate_frames)
+        self._transit.propagate()
+        learning_s = self._joining.join_all(self._transit.propagate)
         # Let reports propagate from switch to switch, possibly through a relay.
-        self._propagate_frames()
+        self._transit.propagate()
+        may_check_delays = self._plan.checks_delays or self._options.controller is not None
+        if self._plan.streams and may_check_delays and is_guest_kernel():
+            self._loop.is_precise = True
+            self._stack.enter_context(exact_time())
         self._clock.start()
         # Settling time that the hosts' response times do not explain counts as lateness, because it ages the
         # queries and joins. So does a slow first report: Linux processes MLD queries in a work queue, and a
@@ -256,7 +268,9 @@ class Lab:
         if connections is not None:
             connections.finish()
         self._devices.catch_up()
-        self._drain_frames()
+        if self._programs is not None:
+            self._programs.stop_recording(self._clock.now() + _LAST_OUTPUT_S * self._plan.speed)
+        self._transit.drain()
         self._stalls.finish()
         if self._booted is not None:
             self._booted.finish()
@@ -293,6 +307,7 @@ class Lab:
             self._clock,
             self._multicast,
             streams=streams,
+            transit=self._transit,
             accept_commands=partial(self._accept_commands, streams),
             on_daemon=self._daemons.note_program,
         )
@@ -336,12 +351,16 @@ class Lab:
             self._loop,
             self._clock,
             power=self._power,
-            on_entry=self._daemons.note_entry,
+            on_entry=self._note_entry,
             allow_host_control=self._options.allow_host_control,
         )
         self._stack.callback(daemon.close)
         self._followers.append(daemon.follow)
         return daemon
+
+    def _note_entry(self, device: str) -> None:
+        self._daemons.note_entry(device)
+        self._repeaters.watch(device)
 
     def _create_streams(self) -> LiveTraffic:
         members_of = self._devices.members_of
@@ -476,6 +495,7 @@ class Lab:
     def _reopen_sockets(self, node: str) -> None:
         self._traffic.follow_addresses(node, is_new=True)
         self._ears.reopen(node)
+        self._repeaters.renew(node)
         self._marks.install(node)
         if self._multicast is not None:
             self._multicast.renew(node)
@@ -484,7 +504,9 @@ class Lab:
     def _watch_multicast(self) -> None:
         from .workloads.multicast_watch.watch import MulticastWatch  # noqa: PLC0415  rarely needed
 
-        self._multicast = MulticastWatch(self._loop, self._clock, self._emit, self._devices.enter_host)
+        self._multicast = MulticastWatch(
+            self._loop, self._clock, self._repeaters.emit, self._devices.enter_host
+        )
         self._multicast.is_paused = self._has_paused_program
         self._stack.callback(self._multicast.close)
         self._multicast.add_planned_hosts(self._plan)
@@ -511,36 +533,6 @@ class Lab:
         )
         self._stack.callback(self._programs.close)
         self._follow_in_sandboxes = self._programs.follow
-
-    def _propagate_frames(self) -> None:
-        """Forward the frames that are in transit until the network is quiet.
-
-        A quiet network may still have frames waiting in an Open vSwitch daemon, so each daemon must also
-        confirm that it has processed its queues.
-        """
-        is_busy = True
-        while is_busy:
-            self._poll_until_quiet(_QUIET_S)
-            self._devices.catch_up()
-            is_busy = self._loop.poll()
-
-    def _drain_frames(self) -> None:
-        """Process the frames that are still in link queues or kernel queues at the end of the scenario."""
-        transit_s = longest_transit_s(self._plan) / self._plan.speed if self._plan.streams else 0.0
-        end_s = self._loop.now() + max(_ARRIVAL_LIMIT_S, transit_s)
-        # Polling fires no timers, so the relay must be empty before it, or its frames would leave late.
-        self._loop.poll()
-        for _ in range(2):
-            while (due_s := self._devices.last_due_s()) is not None and self._loop.now() < end_s:
-                self._loop.run_until(max(min(due_s, end_s), self._loop.now()) + _QUIET_S)
-            self._poll_until_quiet(0.005)
-
-    def _poll_until_quiet(self, quiet_s: float) -> None:
-        """Process frames until none arrives for ``quiet_s``. Some labs are never quiet."""
-        is_noisy = self._plan.real_ports or self._plan.has_storm or self._plan.programs
-        end_s = self._loop.now() + (_ARRIVAL_LIMIT_S if is_noisy else float("inf"))
-        while self._loop.poll(quiet_s) and self._loop.now() < end_s:
-            pass
 
     def _phase(self, name: str, detail: str = "") -> None:
         self._emit(Phase(name=name, real_s=to_microseconds(time.monotonic() - self._began_s), detail=detail))

@@ -13,7 +13,7 @@ import struct
 from collections.abc import Iterable, Sequence
 
 from ..protocols.firewall.packet import VRRP
-from ..wire import ipv6, mld
+from ..wire import ipv6, mld, probe
 from ..wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, VLAN_ETHERTYPES
 from ..wire.pim import PROTOCOL_PIM
 
@@ -213,6 +213,19 @@ def prefix_filter(payload: bytes) -> tuple[Instruction, ...]:
         lines += [(load, _UDP_HEADER + at), (_JEQ, wanted, "", "leave")]
         at += size
     return _assembled((*lines, (_RET, MAX_FRAME), "leave", (_RET, 0)))
+
+
+def forwarded_probes(own_senders: Sequence[int]) -> tuple[Instruction, ...]:
+    """Return a filter that captures the headers of outgoing Ethernet frames with other senders' probes."""
+    lines: list[_Line] = [(_LD_W, _PACKET_TYPE), (_JEQ, _PACKET_OUTGOING, "", "leave")]
+    for offset in probe.PACKET_OFFSETS:
+        start, other = 14 + offset, f"not at {offset}"
+        lines += [(_LD_W, start), (_JEQ, int.from_bytes(probe.MAGIC, "big"), "", other)]
+        lines += [(_LD_H, start + probe.SENDER_OFFSET), (_JEQ, 0, "sender", "sender"), other]
+    lines += ["leave", (_RET, 0), "sender"]
+    for sender in own_senders:
+        lines += [(_JEQ, sender, "", f"not {sender}"), (_RET, 0), f"not {sender}"]
+    return _assembled((*lines, (_RET, _HEADERS)))
 
 
 def without_truncation(program: Iterable[Instruction]) -> tuple[Instruction, ...]:

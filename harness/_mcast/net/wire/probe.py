@@ -18,6 +18,9 @@ HEADER = struct.Struct("!4sHHII")
 TIME_MODULUS = 1 << 32
 """The send time is in microseconds, and wraps around after 71 minutes."""
 MINIMUM_SIZE = HEADER.size
+SENDER_OFFSET = 6
+PACKET_OFFSETS = (28, 48, 56)
+"""The offset of the probe in an IPv4 packet, an IPv6 packet, and an IPv6 packet with a fragment header."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

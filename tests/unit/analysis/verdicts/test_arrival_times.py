@@ -83,8 +83,8 @@ def status_of(keys, records, backend="virtual", result="all"):
     ("keys", "status"),
     [
         ("latency: {at_most: 10ms}", PASSED),
-        ("latency: {at_most: 9960us}", PASSED),
-        ("latency: {at_most: 9940us}", FAILED),
+        ("latency: {at_most: 9999us}", PASSED),
+        ("latency: {at_most: 9998us}", FAILED),
         ("latency: {at_least: 1ms}", PASSED),
         ("latency: {at_least: 1001us}", FAILED),
         ("latency: {at_most: 9ms, percentile: 90}", PASSED),
@@ -93,8 +93,8 @@ def status_of(keys, records, backend="virtual", result="all"):
         ("latency: {at_least: 6ms, percentile: 50}", FAILED),
         ("latency: {at_least: 10ms, percentile: 100}", PASSED),
         ("jitter: {at_least: 9ms, at_most: 9ms}", PASSED),
-        ("jitter: {at_most: 8900us}", FAILED),
-        ("jitter: {at_least: 9100us}", FAILED),
+        ("jitter: {at_most: 8998us}", FAILED),
+        ("jitter: {at_least: 9002us}", FAILED),
         ("jitter: {at_most: 4ms, percentile: 50}", PASSED),
         ("jitter: {at_most: 3ms, percentile: 50}", FAILED),
         ("until: 5s, latency: {at_most: 5ms}", PASSED),
@@ -103,8 +103,9 @@ def status_of(keys, records, backend="virtual", result="all"):
         ("from: 9s, reordered: 0", INCONCLUSIVE),
     ],
 )
-def test_bounds_on_delays_of_one_to_ten_milliseconds(keys, status):
-    assert status_of(keys, arrivals(range(1, 11))) is status
+@pytest.mark.parametrize("backend", ["model", "virtual"])
+def test_bounds_on_delays_of_one_to_ten_milliseconds(keys, status, backend):
+    assert status_of(keys, arrivals(range(1, 11)), backend) is status
 
 
 def test_only_the_first_copy_counts_for_the_latency_and_the_order():

@@ -104,7 +104,7 @@ class Devices:
         self._live_ports = LivePorts(plan, self._fabric, self._switches, loop, clock, emit)
         self.wait_for_ports = self._live_ports.settle
         self._trees = NativeTrees(plan, self._fabric, self._switches, loop, clock, emit)
-        self._guards = StormGuards(plan, self._fabric, loop, clock, emit)
+        self.guards = StormGuards(plan, self._fabric, loop, clock, emit)
         self._partitions = Partitions(plan, self._fabric, loop)
         self.helpers = HostHelpers(plan, loop, clock, self.enter_host)
         self._bonds = KernelBonds(plan, self._real.bonds, self._fabric, self.helpers, loop, clock, emit)
@@ -144,7 +144,7 @@ class Devices:
         KernelBridge.connect_vlans(self._switches.values())
         self._bring_up_standby_links()
         self._bring_up_open_vswitches()
-        self._guards.start(runs_programs=self.runs_programs, runs_user_programs=self.runs_user_programs)
+        self.guards.start(runs_programs=self.runs_programs, runs_user_programs=self.runs_user_programs)
         self._trees.start()
         self._disable_offload(self._plan.hosts)
         self._wait_for_addresses(self._plan.hosts)
@@ -234,7 +234,7 @@ class Devices:
         self._state.close()
         self._live_ports.close()
         self._trees.close()
-        self._guards.close()
+        self.guards.close()
         for switch in self._switches.values():
             switch.close()
         if self._cables is not None:
@@ -532,7 +532,7 @@ class Devices:
             return
         self._fabric.renew_host(name)
         self._disable_offload(self._plan.interfaces_of(name))
-        self._guards.guard_host(name)
+        self.guards.guard_host(name)
         self._state.set_up_again(name)
         self._cables.renew(name)
         for host in self._plan.interfaces_of(name):

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from _mcast.engine.common.base import UnsupportedSetting
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.types.model import Cast, End, ExpectDelivery, ExpectMatrix, Plan, PlanStream
-from _mcast.plan.workloads.transit import real_time_resolution_s, virtual_time_resolution_s
+from _mcast.plan.workloads.transit import real_time_resolution_s
 from _mcast.scenario.source.duration import text as seconds
 
 DELAY_FLOOR_S = 0.005
@@ -74,25 +74,21 @@ def _limited_bursts(plan: Plan) -> Iterator[str]:
 
 def unresolved_bounds(plan: Plan, *, virtual_time: bool) -> Iterator[str]:
     """Yield a message for each bound on a latency or a jitter that is finer than a lab can measure."""
-    resolution_s = virtual_time_resolution_s(plan) if virtual_time else real_time_resolution_s(plan.speed)
-    lab = "in virtual time" if virtual_time else f"in real time at speed {plan.speed:g}"
-    remedy = (
-        "use the model (mcast predict)"
-        if virtual_time
-        else "use --backend virtual, or --harness-backend=virtual with pytest"
-    )
+    if virtual_time:
+        return
+    resolution_s = real_time_resolution_s(plan.speed)
     for expectation in plan.expectations:
         if not isinstance(expectation, ExpectDelivery | ExpectMatrix):
             continue
         name = plan.stream(expectation.subject.streams[0]).name
         for key, bounds in expectation.delay_bounds.items():
-            finest_s = min(bounds.at_least_s or bounds.at_most_s, bounds.at_most_s)
-            if not virtual_time:  # a narrower range would leave every result inconclusive
-                finest_s = min(finest_s, bounds.at_most_s - bounds.at_least_s)
+            # A narrower range would leave every result inconclusive.
+            finest_s = min(bounds.at_least_s or bounds.at_most_s, bounds.at_most_s - bounds.at_least_s)
             if finest_s < resolution_s * 0.999:
                 yield (
-                    f'the bounds of "{key}" for {name} are too fine for a lab {lab}, '
-                    f"which measures delays to within {seconds(resolution_s)}; {remedy}"
+                    f'the bounds of "{key}" for {name} are too fine for a lab in real time at speed '
+                    f"{plan.speed:g}, which measures delays to within {seconds(resolution_s)}; "
+                    "use --backend virtual, or --harness-backend=virtual with pytest"
                 )
 
 

@@ -27,12 +27,14 @@ from _mcast.engine.common.programs import (
     StartProgram,
     SwitchStreams,
     TakeOutput,
+    WaitForQdiscs,
     WriteInput,
 )
 from _mcast.errors import HarnessError, RuleRejectedError
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.model import Action, Plan
 from ..linux.namespaces import inside
+from ..network.frames_in_transit import FramesInTransit
 from ..recording.clock import Clock
 from ..sandbox.node_power import NodePower
 from ..sandbox.supervisor import Supervisor
@@ -45,8 +47,19 @@ if TYPE_CHECKING:
 
 _Query = StartProgram | WriteInput | TakeOutput | CopyFiles | Call | ListStates | Relay
 """The requests that have a result."""
-_Command = SignalProgram | FollowPlan | Advance | Flush | RecordMulticast | SwitchStreams | AcceptCommands
+_Command = (
+    SignalProgram
+    | FollowPlan
+    | Advance
+    | Flush
+    | WaitForQdiscs
+    | RecordMulticast
+    | SwitchStreams
+    | AcceptCommands
+)
 """The requests that have no result."""
+_MIN_PRECISE_STEP_S = 1e-6
+"""The resolution of the time in a reply. A test would repeat a shorter request until the time changes."""
 
 
 class Lockstep:
@@ -64,11 +77,13 @@ class Lockstep:
         multicast: MulticastWatch,
         *,
         streams: LiveTraffic,
+        transit: FramesInTransit,
         accept_commands: Callable[[AcceptCommands, LiveTimeline], CommandRelay],
         on_daemon: Callable[[str, str], None],
     ) -> None:
         self._networks = networks
         self._streams = streams
+        self._transit = transit
         self._accept_commands = accept_commands
         self._relay: CommandRelay | None = None
         self._plan = plan
@@ -156,10 +171,13 @@ class Lockstep:
             case FollowPlan():
                 self._timeline.follow(request.plan, request.at_s)
             case Advance():
-                end_s = self._loop.now() + request.duration_s
-                self._loop.wait_until(
-                    lambda: self._has_happened(request), end_s, recheck_s=request.duration_s
-                )
+                duration_s = request.duration_s
+                if duration_s and self._loop.is_precise:
+                    duration_s = max(duration_s, _MIN_PRECISE_STEP_S)
+                end_s = self._loop.now() + duration_s
+                self._loop.wait_until(lambda: self._has_happened(request), end_s, recheck_s=duration_s)
+            case WaitForQdiscs():
+                self._transit.wait_for_qdiscs()
             case Flush():
                 self._programs.flush(with_logs=request.with_logs)
             case RecordMulticast(host=""):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import signal
 import stat
 from collections.abc import Callable, Mapping
@@ -10,7 +11,7 @@ from functools import partial
 
 from _mcast.analysis.observations.model import Record, Remark
 from _mcast.analysis.observations.phrases import format_time
-from _mcast.analysis.observations.program_records import ProgramExited, ProgramStarted
+from _mcast.analysis.observations.program_records import ProgramExited, ProgramRecord, ProgramStarted
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.programs import ProgramSettings, ProgramStartError, StartProgram
 from _mcast.net.sockets.loop import Loop
@@ -55,6 +56,7 @@ class ScheduledPrograms:
         self._clock = clock
         self._emit = emit
         self._programs = {(program.name, program.host): program for program in plan.programs}
+        self._recorded_until_s = math.inf
         self._running: dict[_Key, ProgramStarted] = {}
         self._ending: dict[_Key, bool] = {}
         """The programs that are being stopped, each mapped to whether it must restart after it exits."""
@@ -95,6 +97,10 @@ class ScheduledPrograms:
     def flush(self) -> None:
         """Record all exits and all output so far, and the logs."""
         self._supervisor.flush(with_logs=True)
+
+    def stop_recording(self, at_s: float) -> None:
+        """Ignore all output and exits after ``at_s``, while the lab only waits for delayed datagrams."""
+        self._recorded_until_s = at_s
 
     def has_paused_program(self, host: str) -> bool:
         """Return whether a program on a host has been paused deliberately."""
@@ -178,6 +184,8 @@ class ScheduledPrograms:
         )
 
     def _observe(self, record: Record) -> None:
+        if isinstance(record, ProgramRecord) and record.at_s > self._recorded_until_s:
+            return
         self._emit(record)
         if isinstance(record, ProgramStarted):
             self._running[record.program, record.host] = record

@@ -8,15 +8,8 @@ from __future__ import annotations
 import ctypes
 import errno
 import socket
-import sys
-from ipaddress import ip_address
-
-from _mcast.net.wire.membership import Address
 
 BATCH_SIZE = 256
-_NAME_BYTES = 28
-"""The size of ``struct sockaddr_in6``."""
-_ADDRESS_FIELDS: dict[int, slice] = {socket.AF_INET: slice(4, 8), socket.AF_INET6: slice(8, 24)}
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -54,17 +47,11 @@ class BatchReader:
     def __init__(self, size: int) -> None:
         self._size = size
         self._buffer = ctypes.create_string_buffer(size * BATCH_SIZE)
-        self._names = ctypes.create_string_buffer(_NAME_BYTES * BATCH_SIZE)
-        self._name_bytes = memoryview(self._names).cast("B")
-        self._sources = b""
         self._parts = (_Part * BATCH_SIZE)()
         self._messages = (_Message * BATCH_SIZE)()
         for number, (part, message) in enumerate(zip(self._parts, self._messages, strict=True)):
             part.base, part.length = ctypes.addressof(self._buffer) + number * size, size
             message.header.parts, message.header.part_count = ctypes.addressof(part), 1
-            message.header.name = ctypes.addressof(self._names) + number * _NAME_BYTES
-            message.header.name_length = _NAME_BYTES
-        self._initial = bytes(self._messages)
         self._bytes = memoryview(self._buffer).cast("B")
         words = memoryview(self._messages).cast("B").cast("I")
         first, apart = _Message.length.offset, ctypes.sizeof(_Message)
@@ -76,7 +63,7 @@ class BatchReader:
         A pending socket error, caused by an ICMP message or by the interface going down, is ignored.
         """
         found: list[bytes] = []
-        size, failed, self._sources = self._size, False, b""
+        size, failed = self._size, False
         while True:
             count = _libc.recvmmsg(sock.fileno(), self._messages, BATCH_SIZE, 0, None)
             if count < 0:
@@ -87,14 +74,5 @@ class BatchReader:
             data = self._bytes[: count * size].tobytes()
             places = zip(range(0, len(data), size), self._lengths, strict=False)
             found += [data[start : start + length] for start, length in places]
-            self._sources += self._name_bytes[: count * _NAME_BYTES]
-            # The kernel has replaced the size of each name's buffer with the length of the name.
-            ctypes.memmove(self._messages, self._initial, count * ctypes.sizeof(_Message))
             if count < BATCH_SIZE:
                 return found
-
-    def source(self, index: int) -> Address | None:
-        """Return the source address of a datagram from the last ``read``, or None if it is not from IP."""
-        name = self._sources[index * _NAME_BYTES : (index + 1) * _NAME_BYTES]
-        place = _ADDRESS_FIELDS.get(int.from_bytes(name[:2], sys.byteorder))
-        return None if place is None else ip_address(name[place])

@@ -51,7 +51,6 @@ from ..linux.sockets import (
 )
 from ..recording.clock import Clock, to_microseconds
 from .batch_receive import BatchReader
-from .repeaters import Repeaters
 from .stream_senders import NO_ADDRESS, StreamSenders
 
 _SO_MEMINFO = 55
@@ -117,8 +116,8 @@ class TrafficSockets:
         self._emit = emit
         self._enter = enter
         self._hosts = {host.name: host for host in plan.hosts}
-        self._by_number = {_wire_number(index): host.name for index, host in enumerate(plan.hosts)}
-        self._numbers = {name: number for number, name in self._by_number.items()}
+        self._numbers = sender_numbers(plan)
+        self._by_number = {number: name for name, number in self._numbers.items()}
         self._streams = {stream.number: stream for stream in plan.streams}
         self._senders = StreamSenders(plan)
         self._send_times = SendTimes(plan)
@@ -146,7 +145,6 @@ class TrafficSockets:
         self._of_vxlans = frozenset(vxlan.stream for vxlan in plan.vxlans)
         """The streams whose multicast group is joined by a kernel VXLAN device instead of a socket."""
         self._arrivals = ArrivalBuffer()
-        self._repeaters = Repeaters(plan, emit)
         self._outgoing: dict[tuple[int, str], _SentBatch] = {}
         self._drops: dict[str, int] = {}
         self._payloads: dict[int, bytearray] = {}
@@ -495,7 +493,7 @@ class TrafficSockets:
         at_us = round(at_s * 1e6)
         if not opener.is_udp:
             payloads = (portless_payload(packet, opener.group.version) for packet in payloads)
-        for index, payload in enumerate(payloads):
+        for payload in payloads:
             if len(payload) < probe.MINIMUM_SIZE:
                 continue
             magic, stream, sender, sequence, sent_us = probe.HEADER.unpack_from(payload)
@@ -503,9 +501,7 @@ class TrafficSockets:
                 continue
             self.delivered += 1
             key = (stream, self._by_number.get(sender) or f"#{sender}", sequence)
-            is_newest = self._arrivals.add(key, host, at_s, (at_us - sent_us) % probe.TIME_MODULUS)
-            if not is_newest and sender in self._by_number and stream in self._streams:
-                self._repeaters.note(key, host, self._reader.source(index), at_s)
+            self._arrivals.add(key, host, at_s, (at_us - sent_us) % probe.TIME_MODULUS)
 
     def _read_tap(self, sock: socket.socket, host: str, version: int) -> None:
         joined = self._joined[host]
@@ -575,8 +571,9 @@ def _find_indexes(host: PlanHost, *, by_address: bool) -> dict[tuple[str, int], 
     }
 
 
-def _wire_number(index: int) -> int:
-    return index + 1
+def sender_numbers(plan: Plan) -> dict[str, int]:
+    """Return the number that identifies each host in the header of its datagrams."""
+    return {host.name: number for number, host in enumerate(plan.hosts, 1)}
 
 
 def _ever_members(plan: Plan, stream: PlanStream) -> frozenset[str]:

@@ -38,14 +38,3 @@ def test_pending_socket_error_does_not_hide_datagrams(sock):
     errors.register(sock, select.POLLERR)
     assert errors.poll(10_000)
     assert batch_receive.BatchReader(16).read(sock) == [b"last words"]
-
-
-def test_source_of_each_datagram_is_known_across_batches(monkeypatch, sock):
-    monkeypatch.setattr(batch_receive, "BATCH_SIZE", 2)
-    reader = batch_receive.BatchReader(6)
-    sources = [f"127.0.0.{number}" for number in range(1, 6)]
-    for source in sources:
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as peer:
-            peer.bind((source, 0))
-            peer.sendto(b"x", sock.getsockname())
-    assert [str(reader.source(index)) for index, _ in enumerate(reader.read(sock))] == sources
