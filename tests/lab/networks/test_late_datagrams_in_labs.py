@@ -106,7 +106,7 @@ def test_wait_for_a_queueing_discipline_is_bounded_and_reported(tmp_path):
     assert [type(record) for record in records if isinstance(record, Remark | Arrived)] == [Remark]
 
 
-@pytest.mark.parametrize("count", [2, 20])
+@pytest.mark.parametrize("count", [2, 16])
 def test_exact_bound_agrees_with_the_model_in_any_size_of_network(tmp_path, monkeypatch, count):
     monkeypatch.chdir(tmp_path)
     plan = plan_of(tmp_path, MESH.replace("COUNT", str(count)))

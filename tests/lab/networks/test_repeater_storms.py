@@ -108,6 +108,12 @@ def test_storm_ends_the_run_and_names_the_repeaters(tmp_path, section):
         run(tmp_path, section)
 
 
+def test_storm_of_ipv6_datagrams_ends_the_run(tmp_path):
+    section = steps(mirred(BOTH_DIRECTIONS, "protocol ipv6 u32 match ip6 protocol 17 0xff"))
+    with pytest.raises(LoopError, match="repeated by gw and hub;"):
+        run(tmp_path, section, TWO_NETWORKS.replace("224.0.0.251", '"ff02::fb"'))
+
+
 def test_loop_that_carries_no_stream_is_reported_too(tmp_path):
     commands = [*mirred(BOTH_DIRECTIONS, "matchall"), "sleep 1", "bash -c 'echo > /dev/udp/10.1.0.99/9'"]
     with pytest.raises(LoopError, match="storm through"):

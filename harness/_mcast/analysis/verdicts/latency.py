@@ -2,7 +2,8 @@
 
 A lab in real time can only add time to a delay, so each measured value yields a range that contains the true
 value. A bound within that range makes the result inconclusive. The model and a lab in virtual time add no
-time, so only the rounding of their timestamps is tolerated.
+time, so only the rounding of their timestamps is tolerated. A program advances virtual time when it reads the
+clock, so a slightly exceeded bound is inconclusive in a run with programs.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from dataclasses import dataclass, replace
 from itertools import chain
 
 from _mcast.plan.types.model import UNBOUNDED, DelayBounds, ExpectDelivery, ExpectMatrix
+from _mcast.plan.workloads.real_programs import runs_real_programs
 from _mcast.plan.workloads.transit import longest_transit_s
 from _mcast.scenario.source.duration import text as seconds
 from ..observations.history import History
@@ -174,6 +176,8 @@ class _Meter:
         if self._history.is_real_time and not is_wrong and not least <= low <= high <= most:
             is_wrong = not least <= value <= most
             doubt = describe_resolution(self._history, self._expectation.subject.until_s)
+        elif is_wrong and high >= least and value - most <= self._added_by_programs():
+            doubt = "programs that read the clock can delay a datagram by this much in virtual time"
         name = f"{rank} {metric}" if metric == "latency" else metric
         name = name if bounds.percentile is None else _with_percentile(metric, bounds.percentile)
         limit = base + most + (self._added if low > most else 0)
@@ -187,6 +191,11 @@ class _Meter:
             first=self._first_above(limit) if is_wrong and value > most else None,
             doubt=doubt,
         )
+
+    def _added_by_programs(self) -> int:
+        history = self._history
+        has_programs = history.programs.executions or runs_real_programs(history.plan)
+        return round(history.resolution_s * _US) if has_programs and not history.is_real_time else 0
 
     def _first_above(self, limit: int) -> int:
         numbers = chain.from_iterable(range(start, end) for _, start, end in self._pair.parts)

@@ -27,5 +27,5 @@ def real_time_resolution_s(speed: float) -> float:
 
 
 def virtual_time_resolution_s(plan: Plan) -> float:
-    """Return the longest time that a lab in virtual time adds to a delay, unless it checks bounds on it."""
+    """Return the time that reads of the clock can add to a delay in virtual time. See ``exact_time``."""
     return max(_VIRTUAL_RESOLUTION_S, _VIRTUAL_S_PER_HOST * len(plan.hosts))

@@ -4,7 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast.analysis.observations.model import Arrived, Repeated, Sent
+from _mcast.analysis.observations.model import Arrived, Repeated, Sent, StepExecuted
+from _mcast.analysis.observations.program_records import ProgramStarted
 from _mcast.analysis.verdicts.judge import judge
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
@@ -73,6 +74,15 @@ def test_cause_of_duplicates_names_the_repeating_hosts(copies, is_storm):
     assert ("storm" in verdict.cause) is is_storm
 
 
+def test_link_that_duplicates_frames_is_named_before_a_host_that_only_forwards_them():
+    sections = f"{FEED}\ntimeline: [{{at: 0s, impair: {{between: [n2, sw1], duplicate: 100%}}}}]"
+    step = StepExecuted(at_s=0.0, text="impair")
+    records = [step, *arrivals([0], 2), Repeated(at_s=0.0, stream=1, host="idle")]
+    cause = verdict_of(sections, "deliver: feed, result: all, duplicates: 0", records).cause
+    assert "sw1" in cause
+    assert "idle" not in cause
+
+
 def status_of(keys, records, backend="virtual", result="all"):
     plan = planned(FEED, f"deliver: feed, result: {result}, {keys}")
     started, *rest = lab_run(plan, records)
@@ -106,6 +116,21 @@ def status_of(keys, records, backend="virtual", result="all"):
 @pytest.mark.parametrize("backend", ["model", "virtual"])
 def test_bounds_on_delays_of_one_to_ten_milliseconds(keys, status, backend):
     assert status_of(keys, arrivals(range(1, 11)), backend) is status
+
+
+@pytest.mark.parametrize(
+    ("bounds", "status"),
+    [
+        ("at_most: 10ms", PASSED),
+        ("at_most: 9998us", INCONCLUSIVE),
+        ("at_most: 9950us", INCONCLUSIVE),
+        ("at_most: 9949us", FAILED),
+        ("at_least: 10002us", FAILED),
+    ],
+)
+def test_delay_that_a_program_can_have_added_in_virtual_time_is_inconclusive(bounds, status):
+    started = ProgramStarted(at_s=0.0, program="daemon", host="n3", command="daemon")
+    assert status_of(f"latency: {{{bounds}}}", [started, *arrivals([10])]) is status
 
 
 def test_only_the_first_copy_counts_for_the_latency_and_the_order():
