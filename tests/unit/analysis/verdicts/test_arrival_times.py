@@ -4,9 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast.analysis.observations.model import Arrived, Repeated, Sent, StepExecuted
+from _mcast.analysis.observations.model import Arrived, Repeated, Sent
 from _mcast.analysis.observations.program_records import ProgramStarted
 from _mcast.analysis.verdicts.judge import judge
+from _mcast.engine.runner.predict import predict
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
     FAILED,
@@ -75,12 +76,11 @@ def test_cause_of_duplicates_names_the_repeating_hosts(copies, is_storm):
 
 
 def test_link_that_duplicates_frames_is_named_before_a_host_that_only_forwards_them():
-    sections = f"{FEED}\ntimeline: [{{at: 0s, impair: {{between: [n2, sw1], duplicate: 100%}}}}]"
-    step = StepExecuted(at_s=0.0, text="impair")
-    records = [step, *arrivals([0], 2), Repeated(at_s=0.0, stream=1, host="idle")]
-    cause = verdict_of(sections, "deliver: feed, result: all, duplicates: 0", records).cause
-    assert "sw1" in cause
-    assert "idle" not in cause
+    sections = f"{FEED}\ntimeline: [{{at: 500ms, impair: {{between: [n2, sw1], duplicate: 100%}}}}]"
+    plan = planned(sections, "deliver: feed, result: all, duplicates: 0")
+    (verdict,) = judge(plan, [*predict(plan).records, Repeated(at_s=0.0, stream=1, host="idle")])
+    assert "sw1" in verdict.cause
+    assert "idle" not in verdict.cause
 
 
 def status_of(keys, records, backend="virtual", result="all"):
