@@ -109,7 +109,7 @@ def test_timing_bound_that_cannot_be_checked_is_an_error(tmp_path, keys):
         ("at_most: 100ms", {"netns", "virtual", "model"}),
         ("at_most: 5ms", {"virtual", "model"}),
         ("at_least: 100ms, at_most: 101ms", {"virtual", "model"}),
-        ("at_most: 5us", {"model"}),
+        ("at_most: 5us", {"virtual", "model"}),
     ],
 )
 def test_backend_rejects_a_bound_below_its_resolution(tmp_path, bounds, backends):

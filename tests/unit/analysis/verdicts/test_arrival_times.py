@@ -1,5 +1,7 @@
 """The evaluation of recorded delays and copies, and the effect of the test host on it."""
 
+import sys
+import tracemalloc
 from dataclasses import replace
 
 import pytest
@@ -162,6 +164,41 @@ def test_record_of_consecutive_datagrams_applies_its_delay_to_each(delay_us, sta
     sent, first, *_ = arrivals([0])
     records = [sent, replace(first, count=10, delays_us=(delay_us,))]
     assert status_of("latency: {at_least: 1ms}", records) is status
+
+
+def cost_of(keys, records):
+    """Return the peak memory of an evaluation, and the number of Python lines that it executes."""
+    plan = planned(FEED.replace("stop: 10s", "stop: 10s, rate: 1000/s"), f"deliver: feed, result: all{keys}")
+    started, *rest = lab_run(plan, records)
+    run = [replace(started, backend="virtual"), *rest]
+    assert judge(plan, run)[0].status is PASSED
+    lines = 0
+
+    def count_line(*_):
+        nonlocal lines
+        lines += 1
+        return count_line
+
+    previous = sys.gettrace()
+    tracemalloc.start()
+    sys.settrace(count_line)
+    try:
+        judge(plan, run)
+        return tracemalloc.get_traced_memory()[1], lines
+    finally:
+        sys.settrace(previous)
+        tracemalloc.stop()
+
+
+@pytest.mark.slow
+def test_bounds_on_the_timing_add_at_most_a_fifth_to_the_cost_of_an_evaluation():
+    sent, first, *_ = arrivals([1])
+    records = [replace(sent, count=10_000)]
+    records += (replace(first, at_s=number / 1000, sequence=number) for number in range(10_000))
+    memory, lines = cost_of("", records)
+    timed = cost_of(", latency: {at_most: 5ms}, jitter: {at_most: 1ms}, reordered: 0", records)
+    assert timed[0] <= 1.2 * memory
+    assert timed[1] <= 1.2 * lines
 
 
 def test_lost_datagram_has_no_delay():

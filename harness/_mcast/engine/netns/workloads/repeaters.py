@@ -38,12 +38,12 @@ _DESTINATION_PORT = slice(-6, -4)
 class _Copy(NamedTuple):
     """A datagram that a host has sent. Its copies to different destinations are not a loop.
 
-    ``route`` includes the TTL, because a routing loop ends by itself.
+    ``route`` has the interface, the VLAN, and the destination with the TTL. A routing loop ends by itself.
     """
 
     host: str
     datagram: probe.Probe
-    route: tuple[str | int | bytes, ...]
+    route: tuple[str, int, bytes]
 
 
 class Repeaters:
@@ -165,6 +165,7 @@ def _identify(host: str, frame: Frame) -> _Copy | None:
     for offset in probe.PACKET_OFFSETS:
         if packet.startswith(probe.MAGIC, offset) and len(packet) >= offset + probe.MINIMUM_SIZE:
             fields = [packet[field] for field in _ROUTE_FIELDS.get(packet[0] >> 4, ())]
-            route = (frame.port, frame.vlan, *fields, packet[:offset][_DESTINATION_PORT])
+            fields.append(packet[:offset][_DESTINATION_PORT])
+            route = (frame.port, frame.vlan, b"".join(fields))
             return _Copy(host, probe.parse(packet[offset:]), route)
     return None
