@@ -225,6 +225,12 @@ def test_latency_is_checked_in_virtual_time(opened):
             lab.expect(deliver="video", result="all", latency={"at_most": "3ms"})
 
 
+def test_expectation_waits_for_the_datagrams_in_a_queueing_discipline(lab):
+    lab.nodes["n1"].run("tc", "qdisc", "add", "dev", "eth0", "root", "netem", "delay", "3s")
+    assert not holds(lab, deliver="video", result="none", until="1s")
+    assert holds(lab, deliver="video", result="all", until="1s", latency={"at_least": 3, "at_most": 3})
+
+
 def test_lab_in_real_time_rejects_a_latency_that_it_cannot_measure(opened):
     with opened("netns") as lab, pytest.raises(StepError, match="too fine"):
         lab.expect(deliver="video", to="n2", result="all", latency={"at_most": "3ms"})
