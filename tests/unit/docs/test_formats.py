@@ -72,15 +72,13 @@ def undocumented_keys(data: Any, text: str) -> set[str]:
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_every_field_of_a_record_is_described_and_has_a_type(kind: str) -> None:
-    introduction = section("## run.jsonl").partition("\n### ")[0]
-    common, _, specific = introduction.partition("| Record |")
+    common = section("## run.jsonl").partition("\n### ")[0]
     before, _, rest = section(f"### {kind}").partition("\nFields: ")
     typed, _, after = rest.partition("\n")
     names = [field.name for field in fields(KINDS[kind])]
     assert re.findall(r"`(\w+)` \([\w ]+\)", typed) == names
 
-    rows = re.findall(rf"^\| [^|]*`{kind}`[^|]* \| (.*) \|$", specific, re.MULTILINE)
-    described = [*re.findall(r"^\| (.*?) \|", common, re.MULTILINE), before, after, *rows]
+    described = [*re.findall(r"^\| (.*?) \|", common, re.MULTILINE), before, after]
     assert not undocumented_keys(dict.fromkeys(names), " ".join(described))
 
 

@@ -21,9 +21,11 @@ VIRTUAL_TIME_BUFFER_S = 30.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Started:
-    """The first record, which identifies the scenario, backend and seed.
+    """The first record, which identifies the ``scenario`` file, its ``variant``, ``backend``, ``seed`` and
+    ``speed``.
 
-    ``version`` is the harness version.
+    ``version`` is the harness version. The ``kernel`` version and the start time ``wall_clock`` (UTC) are
+    empty for the model. Runs with the same ``plan_digest`` had the same plan.
     """
 
     scenario: str
@@ -36,14 +38,14 @@ class Started:
     wall_clock: str
     plan_digest: str
     resolves_neighbours: bool | None = None
-    """Whether the hosts used ARP and neighbour discovery. Releases up to 0.10.0 did not record this."""
+    """Whether the hosts used ARP and neighbour discovery. Older runs lack this key."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Phase:
-    """A record that the run entered a phase: "build", "settle", "run" or "tear down".
+    """The run entered the phase ``name``: "build", "settle", "run", "hold" or "tear down".
 
-    ``real_s`` is the real time since the start of the run.
+    ``real_s`` is the real time since the start. For "hold", ``detail`` explains how to enter the lab.
     """
 
     name: str
@@ -103,10 +105,10 @@ class Repeated:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Membership:
-    """A node's request to join or leave the group of a stream.
+    """A node's request to join the group of a stream, or to leave it if ``joined`` is false.
 
-    If the kernel rejected the join, ``error`` contains its error. The node then wants the group but has not
-    actually joined it.
+    If the kernel rejected the join, ``error`` contains its error, and the node has not actually joined.
+    ``error`` is "interface changed" if the membership's interface has lost the host's address.
     """
 
     at_s: float
@@ -120,8 +122,8 @@ class Membership:
 class Igmp:
     """An IGMP or MLD message that a switch received on a port or sent itself.
 
-    If the switch sent the message, ``sent`` is True and ``port`` is empty. ``protocol`` is "igmp" or "mld",
-    as in the other record types.
+    If the switch sent the message, ``sent`` is True and ``port`` is empty. ``what`` is the message type, such
+    as "query", "report v3" or "leave".
     """
 
     at_s: float
@@ -138,7 +140,7 @@ class Igmp:
 class Queried:
     """A query received on a host's interface. ``group`` is empty for a general query.
 
-    Queries are recorded from time 0, and only at hosts covered by a ``queries`` expectation.
+    Queries are recorded from time 0, at the hosts of a ``queries`` expectation or of a Python test.
     """
 
     at_s: float
@@ -151,7 +153,7 @@ class Queried:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TableUpdate:
-    """An entry was added to or removed from a switch's "member", "router-port" or "querier" table.
+    """An entry of the ``table`` "member", "router-port" or "querier" is now ``present``, or was removed.
 
     ``filter`` is a member's source filter, such as "include 10.77.0.3" or "exclude 10.77.0.3", and is empty
     for all sources. When a filter changes, the member is recorded again with the new filter. A member entry
@@ -174,7 +176,7 @@ class TableUpdate:
 class Mode:
     """A record of how a switch forwards multicast for groups that are not in its membership table.
 
-    See ``ForwardingMode``.
+    Without ``snooping``, it floods all multicast. ``unregistered`` is "flood", "router-ports" or "drop".
     """
 
     at_s: float
@@ -187,7 +189,7 @@ class Mode:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StepExecuted:
-    """A record that a timeline step was executed, ``late_s`` seconds after its scheduled time.
+    """The timeline step ``name`` was executed, ``late_s`` seconds after its scheduled time.
 
     ``devices`` lists the affected switches and hosts. If the list is empty, any device may be affected.
     """
@@ -212,7 +214,8 @@ class HostDisturbance:
     installed corosync on ``host`` aborted because of a race while the cluster was starting).
 
     ``STALL`` means that a processor, or a program on ``host``, could not run for ``late_s``. ``LOGGED_PAUSE``
-    is corosync's own report of such a stall. For both, ``detail`` is a clause that gives the evidence.
+    is corosync's own report of such a stall. For both, ``detail`` is a clause that gives the evidence. For a
+    loss on the interface to a real switch, ``what`` starts with "frames on".
     """
 
     at_s: float
@@ -269,7 +272,7 @@ class ToolReplies(ToolRecord):
 
     ``at_s`` and ``sequence`` refer to the first reply, and ``last_s`` is the arrival time of the last.
     ``cast`` is "unicast", "multicast" or "broadcast". ``distance`` is in hops, or None if unknown. ``size``
-    is the UDP payload size in bytes.
+    is the UDP payload size in bytes. A ``duplicate`` reply had already been received.
     """
 
     last_s: float
@@ -286,8 +289,9 @@ class ToolReplies(ToolRecord):
 class ToolStatistics(ToolRecord):
     """A probe tool's final statistics for the unicast, multicast or broadcast replies of one peer.
 
-    Round-trip times are in seconds on the tool's clock. ``first`` is the sequence number of the first reply.
-    ``received`` does not include ``duplicates``.
+    ``sent`` counts the requests. ``least_s``, ``mean_s``, ``most_s`` and ``deviation_s`` describe the
+    round-trip times on the tool's clock. ``first`` is the sequence number of the first reply. ``received``
+    does not include ``duplicates``.
     """
 
     peer: str
@@ -349,7 +353,7 @@ class ClusterLost(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterQuorum(ToolRecord):
-    """A record that a cluster node's quorum state or vote counts changed."""
+    """A cluster node's state has changed: ``quorate``, its partition's ``votes`` or ``expected_votes``."""
 
     quorate: bool
     votes: int
@@ -370,7 +374,7 @@ class ClusterDelivered(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterLink(ToolRecord):
-    """A record that a cluster node marked its kronosnet link to ``peer`` as up or down."""
+    """A cluster node marked its kronosnet link with the number ``link`` to ``peer`` as ``up`` or down."""
 
     peer: str
     link: int
@@ -379,7 +383,7 @@ class ClusterLink(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterMtu(ToolRecord):
-    """A record that a cluster node changed the maximum payload size of its kronosnet packets."""
+    """A cluster node changed the maximum payload ``size`` of its kronosnet packets, in bytes."""
 
     size: int
 
@@ -473,6 +477,10 @@ class QueueLoad:
 
     ``sender`` and ``receiver`` are switch ports, or empty for a host. ``dropped`` excludes the frames of bulk
     flows. ``wait_s`` is the longest queueing delay, and ``flows`` lists the bulk flows that caused the load.
+
+    ``rate_bit_s`` and ``queue_bytes`` describe the queue, and ``priority`` marks the priority queue.
+    ``dropped_bulk`` counts the scaled frames of bulk flows. Intervals without a drop or a wait of 50 µs are
+    omitted, except the first.
     """
 
     at_s: float
@@ -494,7 +502,7 @@ class QueueLoad:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReassemblyState:
-    """A host's reassembly memory for an IP version has become full, or has room again."""
+    """A host's reassembly memory for an IP version has become ``full``, or has room again."""
 
     at_s: float
     host: str
@@ -506,7 +514,8 @@ class ReassemblyState:
 class Ended:
     """The last record of a run, which states how the run ended.
 
-    ``status`` is "complete", "interrupted" or "broken" (with the reason in ``detail``).
+    ``status`` is "complete", "interrupted" or "broken" (with the reason in ``detail``). ``real_s`` is the
+    duration, and ``counters`` has integer counters by name.
     """
 
     at_s: float
