@@ -95,6 +95,7 @@ _IN, _OUT = (
 )
 _NO_IGMP = "acls: {X: [{action: deny, protocol: igmp, line: 'sw.cfg:50'}, {action: permit}]}"
 _NO_TOTEM = "acls: {X: [{action: deny, protocol: udp, destination_ports: 5405}, {action: permit}]}"
+_ONLY_TOTEM = "-P FORWARD DROP, -A FORWARD -p udp --dport 5405:5406 -j ACCEPT"
 _PROTECTED = "e1: {protected: on, lines: {protected: 'sw.cfg:3'}}, e2: {protected: on}, e3: {}"
 _SHORT_TIMERS = "class-b, membership_interval: 10s, querier: {query_interval: 4s, max_response: 2s}"
 _EVERY_PAIR = "a>b a>c b>a b>c c>a c>b"
@@ -231,6 +232,30 @@ CASES = {
         multicast="b>c c>b",
         unicast="b>c c>b",
         cause=("-A FORWARD ! -i docker0 -p udp -j DROP",),
+    ),
+    "forward-port-rule-misses-later-fragments": FilterCase(
+        network=_bridge(f"iptables: [{_ONLY_TOTEM}, -A FORWARD -p igmp -j ACCEPT]"),
+        multicast="b>c c>b",
+        unicast="b>c c>b",
+        cause=("later fragments", "-P FORWARD DROP"),
+        stream="group: 239.192.0.7, size: 4000",
+    ),
+    "forward-port-rule-misses-later-ipv6-fragments": FilterCase(
+        network=_bridge(f"ip6tables: [{_ONLY_TOTEM}, -A FORWARD -p ipv6-icmp -j ACCEPT]"),
+        multicast="b>c c>b",
+        unicast="b>c c>b",
+        stream="group: 'ff02::1', size: 4000",
+    ),
+    "forward-accepts-later-fragments": FilterCase(
+        network=_bridge(f"iptables: [{_ONLY_TOTEM}, -A FORWARD -p igmp -j ACCEPT, -A FORWARD -f -j ACCEPT]"),
+        stream="group: 239.192.0.7, size: 4000",
+    ),
+    "forward-reassembles-with-conntrack": FilterCase(
+        network=_bridge(
+            f"ip6tables: [{_ONLY_TOTEM}, -A FORWARD -p ipv6-icmp -j ACCEPT, "
+            "-A INPUT -m state --state NEW -j DROP]"
+        ),
+        stream="group: 'ff02::1', size: 4000",
     ),
     "tagged-frames-bypass-forward": FilterCase(
         network=_tagged_uplink("off"), multicast="a>b b>a", unicast="a>b b>a"

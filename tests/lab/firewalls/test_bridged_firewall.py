@@ -7,6 +7,7 @@ import socket
 import struct
 import subprocess
 from contextlib import ExitStack
+from ipaddress import ip_address
 from itertools import count
 from pathlib import Path
 
@@ -16,9 +17,11 @@ from hypothesis import strategies as st
 
 from _mcast.engine.netns.links.fabric import Fabric
 from _mcast.engine.netns.linux.namespaces import inside
-from _mcast.plan.types.filtering import dropping_rule
+from _mcast.net.protocols.firewall.frames import udp_packet
+from _mcast.net.protocols.fragments import packet_sizes
+from _mcast.plan.types.filtering import dropping_rule, dropping_rule_of
 from support.scenarios.predicted import plan_of
-from tests.lab.firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, frame, ip_packet
+from tests.lab.firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, fragments, frame, ip_packet
 from tests.lab.firewalls.rule_comparison import COMING, MARKERS
 from tests.lab.firewalls.rule_strategies import matches, one_of
 from tests.lab.specs import FLOODING, host_of_both
@@ -49,25 +52,39 @@ class RealBridge:
                 (SETTINGS / f"bridge-nf-call-{tool}").write_text("1", encoding="ascii")
             subprocess.run(["ip", "address", "add", "10.0.0.200/24", "dev", "br0"], check=True)
 
-    def forwarded(self, firewall):
-        """Load the rules, and return for each test packet whether the bridge forwards it."""
+    def _exchange(self, firewall, frames):
+        """Load the rules, send the frames, and return the frames that the bridge forwards."""
         with inside(self._namespace):
             nft = "flush ruleset\n" + firewall.get("nft", "")
             subprocess.run(["nft", "-f", "-"], input=nft, text=True, check=True)
             for tool in ("iptables", "ip6tables"):
                 for line in firewall.get(tool, ()):
                     subprocess.run([tool, *line.split()], check=True)
-        tags = [MARK + next(self._numbers).to_bytes(4, "big") for _ in COMING]
         sender, receiver = self._wires
-        for packet, tag in zip(COMING, tags, strict=True):
-            sender.send(frame(packet, ip_packet(packet, tag)))
-        fence = b"\xff" * 6 + b"\2\0\0\0\0\3" + struct.pack("!H", FENCE_TYPE) + tags[0] + bytes(40)
+        for data in frames:
+            sender.send(data)
+        fence = b"\xff" * 6 + b"\2\0\0\0\0\3" + struct.pack("!H", FENCE_TYPE) + self._tag() + bytes(40)
         sender.send(fence)
         seen = []
         while fence not in seen[-1:]:
             assert select.select([receiver], [], [], LIMIT_S)[0], "the last frame did not arrive"
             seen.append(receiver.recv(65536))
-        return [any(data.endswith(tag) for data in seen) for tag in tags]
+        return seen
+
+    def _tag(self):
+        return MARK + next(self._numbers).to_bytes(4, "big")
+
+    def forwarded(self, firewall):
+        """Return for each test packet whether the bridge forwards it."""
+        tagged = [(packet, self._tag()) for packet in COMING]
+        seen = self._exchange(firewall, [frame(packet, ip_packet(packet, tag)) for packet, tag in tagged])
+        return [any(data.endswith(tag) for data in seen) for _, tag in tagged]
+
+    def forwarded_fragments(self, firewall, packet):
+        """Return for each fragment of a datagram whether the bridge forwards it."""
+        frames = fragments(packet, self._tag())
+        sizes = set(map(len, self._exchange(firewall, frames)))  # reassembly changes the headers
+        return [len(data) in sizes for data in frames]
 
 
 @pytest.fixture(scope="module")
@@ -84,8 +101,8 @@ def bridge():
         os.sched_setaffinity(0, processors)
 
 
-def predicted(folder, firewall):
-    """Return whether the plan forwards each test packet, or None if it ignores one of the rules."""
+def planned_filters(folder, firewall):
+    """Return the plan's filters between the two ports, or None if it ignores one of the rules."""
     plan = plan_of(
         folder,
         f"""
@@ -102,11 +119,17 @@ def predicted(folder, firewall):
     )
     if any("cannot be evaluated" in assumption.reason for assumption in plan.assumptions):
         return None
-    filters = [
+    return [
         item
         for item in plan.switch("br0").filters
         if "p1" in item.ingress and "p2" in (item.egress or ("p2",))
     ]
+
+
+def predicted(folder, firewall):
+    """Return whether the plan forwards each test packet, or None if it ignores one of the rules."""
+    if (filters := planned_filters(folder, firewall)) is None:
+        return None
     return [not any(dropping_rule(item.rules, packet) for item in filters) for packet in COMING]
 
 
@@ -128,6 +151,37 @@ def predicted(folder, firewall):
 )
 def test_typical_rules_match_br_netfilter(bridge, tmp_path, firewall):
     assert predicted(tmp_path, firewall) == bridge.forwarded(firewall)
+
+
+ONLY_PORT = ["-P FORWARD DROP", "-A FORWARD -p udp --dport 5405 -j ACCEPT"]
+DROP_PORT = ["-A FORWARD -p udp --dport 5405 -j DROP"]
+TRACKING = ["-A INPUT -m conntrack --ctstate NEW -j ACCEPT"]
+
+
+@pytest.mark.parametrize(
+    ("version", "lines", "expected"),
+    [
+        (4, ONLY_PORT, [True, False]),
+        (6, ONLY_PORT, [True, False]),
+        (4, DROP_PORT, [False, True]),
+        (6, DROP_PORT, [False, True]),
+        (4, ["-t raw -A PREROUTING -p udp --dport 5405 -j DROP"], [False, True]),
+        (4, ["-A FORWARD -p udp ! --dport 5405 -j DROP"], [True, True]),
+        (4, [*ONLY_PORT, "-A FORWARD -f -j ACCEPT"], [True, True]),
+        (4, ["-A FORWARD -f -j DROP"], [True, False]),
+        (4, [*ONLY_PORT, *TRACKING], [True, True]),
+        (6, [*ONLY_PORT, *TRACKING], [True, True]),
+        (4, [*DROP_PORT, *TRACKING], [False, False]),
+    ],
+)
+def test_fragments_match_br_netfilter(bridge, tmp_path, version, lines, expected):
+    source, group = ("10.0.0.1", "239.192.0.1") if version == 4 else ("fd00::1", "ff15::1:2")
+    packet = udp_packet(ip_address(source), ip_address(group), 5405, 8, packet_sizes(2000, 1500, version))
+    firewall = {"iptables" if version == 4 else "ip6tables": lines}
+    assert bridge.forwarded_fragments(firewall, packet) == expected
+    filters = planned_filters(tmp_path, firewall)
+    for later, passes in zip((False, True), expected, strict=True):
+        assert any(dropping_rule_of(item, packet, later=later) for item in filters) is not passes
 
 
 def rules(version):

@@ -18,6 +18,10 @@ pytestmark = pytest.mark.lab
         "fragments-follow-the-first",
         "protected-on-a-real-bridge",
         "forward-ipv6-multicast",
+        "forward-port-rule-misses-later-fragments",
+        "forward-port-rule-misses-later-ipv6-fragments",
+        "forward-accepts-later-fragments",
+        "forward-reassembles-with-conntrack",
     ],
 )
 def test_filters_agree_with_the_model(tmp_path, name):

@@ -132,3 +132,31 @@ def test_memory_of_a_named_receiver_is_an_assumption(tmp_path):
     plan = plan_of(tmp_path, scenario_text(rate=8).replace("result: all", "to: b, result: all"))
     (verdict,) = predict(plan).outcome.verdicts
     assert [item.code for item in verdict.assumptions] == [AssumptionCode.REASSEMBLY_MEMORY]
+
+
+@pytest.mark.parametrize(
+    ("tracking", "expected"),
+    [("", Status.FAILED), (", -A INPUT -m conntrack --ctstate NEW -j ACCEPT", Status.PASSED)],
+    ids=["stateless", "connection tracking"],
+)
+def test_later_fragments_that_pass_a_bridge_firewall_fill_the_memory(tmp_path, tracking, expected):
+    plan = plan_of(
+        tmp_path,
+        f"""
+        scenario: A port rule drops only the first fragment
+        source: a test
+        duration: 10s
+        network:
+          bridges:
+            br0:
+              snooping: off
+              forward_firewall: {{iptables: [-A FORWARD -p udp --dport 6000 -j DROP{tracking}]}}
+          nodes: {{a: {{on: br0}}, b: {{on: br0}}}}
+        traffic:
+          blocked: {{group: 239.1.1.1, port: 6000, senders: a, receivers: b, size: 60000, rate: 10/s}}
+          feed: {{group: 239.1.1.2, port: 7000, senders: a, receivers: b, size: 4000}}
+        expect: [{{deliver: feed, result: all}}]
+        """,
+    )
+    (verdict,) = predict(plan).outcome.verdicts
+    assert verdict.status is expected

@@ -10,7 +10,7 @@ from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.plan.resolve.addresses import mac_bytes
 from _mcast.plan.types.filtering import (
-    dropping_rule,
+    dropping_rule_of,
     partition_filters,
     query_packet,
     report_packet,
@@ -31,10 +31,12 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
 
     Return None if the filters permit the datagram.
     """
-    traffic = _Traffic(
-        case, _packet_of(case), case.enters_at or case.sender, f"the datagrams from {case.sender}"
-    )
-    why = traffic.received(came_in) or traffic.sent(came_in.port, End(device=came_in.device, port=port))
+    packet, sender = _packet_of(case), case.enters_at or case.sender
+    egress = End(device=came_in.device, port=port)
+    why = _Traffic(case, packet, sender, f"the datagrams from {case.sender}").forwarded(came_in, egress)
+    if not why and len(case.fragments) > 1:
+        subject = f"the later fragments of the datagrams from {case.sender}, which have no ports,"
+        why = _Traffic(case, packet, sender, subject, later=True).forwarded(came_in, egress)
     if not why:
         return None
     cause = root_causes(case.network, [why])
@@ -69,7 +71,7 @@ def explain_partition(case: TracedDatagram, cable: DirectedLink) -> str:
 
 
 def _packet_of(case: TracedDatagram) -> Packet:
-    """Return the first fragment, which decides whether a switch permits the datagram."""
+    """Return the first fragment of the datagram."""
     return case.to_packet(case.fragments[:1])
 
 
@@ -105,13 +107,21 @@ class _Traffic:
     """Checks the packets from one device against the packet filters of the switches on their path.
 
     Each method returns the reason why a filter drops the packets, or an empty string if no filter drops them.
+    With ``later``, the fragments that follow ``packet`` are checked.
     """
 
-    def __init__(self, case: TracedDatagram, packet: Packet, sender: str, subject: str) -> None:
+    def __init__(
+        self, case: TracedDatagram, packet: Packet, sender: str, subject: str, *, later: bool = False
+    ) -> None:
         self._case = case
         self._packet = packet
         self._sender = sender
         self._subject = subject
+        self._later = later
+
+    def forwarded(self, ingress: End, egress: End) -> Evidence:
+        """Return the reason why a switch drops the packets between two of its ports, or an empty string."""
+        return self.received(ingress) or self.sent(ingress.port, egress)
 
     def crossing(self, path: Sequence[DirectedLink], index: int) -> Evidence:
         """Return the reason why a packet filter at either end of a link drops the packets, or an empty
@@ -167,7 +177,7 @@ class _Traffic:
             actions = (step.action for step in self._case.network.until(self._case.at_s))
             if item.mlag_port and is_bypassed(switch, item, member_states(actions)):
                 continue
-            if (rule := dropping_rule(item.rules, self._packet)) is not None:
+            if (rule := dropping_rule_of(item, self._packet, later=self._later)) is not None:
                 citation = self._case.network.changes.cite_filter(switch, item, ingress, egress)
                 return root_cause(self._describe(switch, item, rule, ingress, egress) + citation)
         return ""

@@ -128,6 +128,13 @@ class Datagram:
         """The positions in ``kind.sizes`` of the packets that travel together."""
         return self.fragments or range(len(self.kind.sizes))
 
+    def filtered(self, *, first: bool, later: bool) -> Datagram | None:
+        """Return the part that remains if a filter permits the first fragment, the later ones, or neither."""
+        if first and later:
+            return self
+        kept = tuple(position for position in self.positions if (later if position else first))
+        return replace(self, fragments=kept) if kept else None
+
     def stream_load(self) -> StreamLoad | None:
         """Return the load that a queue attributes to a stream, or None if the datagram belongs to none."""
         return None
@@ -308,8 +315,10 @@ class LinkEnd:
         """
         if not self.up or not self.fits(max(kind.sizes)):
             return False
-        if self.filter is not None and not self.filter.passes(kind):
-            return False
+        if self.filter is not None:
+            drops_later = len(kind.sizes) > 1 and not self.filter.passes(kind, later=True)
+            if drops_later or not self.filter.passes(kind):
+                return False
         return not self.impairments or not any(
             impairment.loss >= 1 and applies_to_traits(impairment, traits)
             for impairment in self.impairments
@@ -323,11 +332,12 @@ class LinkEnd:
         """
         if not self.up or self.far is None:
             return
-        if self.filter is not None and not self.filter.passes(datagram.kind):
-            later = tuple(position for position in datagram.positions if position)
-            if not later or not self.filter.passes(datagram.kind, later=True):
+        if self.filter is not None:
+            first = self.filter.passes(datagram.kind)
+            later = self.filter.passes(datagram.kind, later=True) if len(datagram.kind.sizes) > 1 else first
+            if (permitted := datagram.filtered(first=first, later=later)) is None:
                 return
-            datagram = replace(datagram, fragments=later)
+            datagram = permitted
         if self._holds is None and self.fits(datagram.kind.sizes[0]):  # this end has never been impaired
             self._deliver(self._events.now, partial(self.far.receive_data, self.far_port, datagram))
         else:

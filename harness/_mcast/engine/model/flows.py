@@ -89,7 +89,7 @@ class Flows:
         self.paths = Paths(switches, hosts)
         self.reassembly = Reassembly(events, emit, self.update_simulation_modes)
         self.impaired: list[LinkEnd | SimulatedSwitch | Reassembly] = []
-        """The impaired link ends, switches with storm control and reassembly memory that may drop frames."""
+        """The impaired link ends, switches and reassembly memory that may drop some frames of a flow."""
         self.wanted: set[tuple[Address, int]] = set()
         """The (group, port) pairs of the streams that a probe program listens to.
 
@@ -185,8 +185,10 @@ class Flows:
         changed.
         """
         self.changing_all()
-        controlling = (switch for switch in self._switches.values() if switch.controls_storms)
-        self.impaired = [*self._impaired_ends(), *controlling]
+        dropping = (
+            item for item in self._switches.values() if item.controls_storms or item.separates_fragments
+        )
+        self.impaired = [*self._impaired_ends(), *dropping]
         if self.reassembly.is_nearly_full:
             self.impaired.append(self.reassembly)
         for flow in self._flows:

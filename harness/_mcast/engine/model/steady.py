@@ -18,6 +18,7 @@ from .cables import LinkEnd
 from .event_queue import Alarm, EventQueue
 from .flows import Flows
 from .probe_driver import ProgramClock, ProgramDriver
+from .reassembly import Reassembly
 
 _CHECK_AFTER_S = 0.125
 """The delay, in seconds, between a change and the first attempt to suspend the nodes."""
@@ -82,8 +83,8 @@ class ClusterSkipper:
             if isinstance(place, LinkEnd):
                 if not all(impairment.is_repeatable for impairment in self._applicable(place.impairments)):
                     return False
-            elif self._groups or place is self._flows.reassembly:  # storm control limits only multicast
-                return False
+            elif isinstance(place, Reassembly) or (self._groups and place.controls_storms):
+                return False  # storm control limits only multicast
         return True
 
     def _applicable(self, impairments: Iterable[Impairment]) -> Iterable[Impairment]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from functools import partial
 
 from _mcast.net.protocols.dialect import Dialect, is_general_query
 from _mcast.net.protocols.effects import Send, TableChange
@@ -106,6 +107,11 @@ class SimulatedSwitch(SnoopingDriver):
         return bool(self._budgets)
 
     @property
+    def separates_fragments(self) -> bool:
+        """Whether the switch's firewall can drop only some fragments of a datagram."""
+        return self._filters is not None and self._filters.separates_fragments
+
+    @property
     def filters_frames(self) -> bool:
         """Whether the switch may drop IGMP, MLD or PIM frames because of the port that they arrive on."""
         return self._filters is not None or bool(self._blocked)
@@ -116,12 +122,21 @@ class SimulatedSwitch(SnoopingDriver):
         """
         if came_in in self._blocked and FrameKind.MULTICAST in kind.kinds:
             return False
-        return self._filters is None or self._filters.passes(came_in, goes_out, kind.packet())
+        if self._filters is None:
+            return True
+        drops_later = len(kind.sizes) > 1 and not self._filters.passes(
+            came_in, goes_out, kind.packet(), later=True
+        )
+        return not drops_later and self._filters.passes(came_in, goes_out, kind.packet())
 
     def chancy(self, kind: DatagramType) -> bool:
-        """Return whether storm control may drop datagrams of the given type, which must then be simulated
-        individually. A VXLAN can turn any datagram into multicast.
+        """Return whether datagrams of the given type must be simulated individually.
+
+        Storm control may drop them, and a VXLAN can turn any datagram into multicast. The fragments that
+        pass a firewall without the others occupy the receiver's reassembly memory.
         """
+        if len(kind.sizes) > 1 and self.separates_fragments:
+            return True
         return self.controls_storms and (self.is_underlay or FrameKind.MULTICAST in kind.kinds)
 
     def _admit(self, port: str, datagram: Datagram) -> Datagram | None:
@@ -230,15 +245,23 @@ class SimulatedSwitch(SnoopingDriver):
         """Forward a data datagram that the simulated switch received on a port."""
         if datagram.to:
             end = self._towards(self.name, datagram.to)
-            if end is not None and self.forwards(port, end.port, datagram.kind):
-                end.carry_data(datagram)
+            if end is not None:
+                self._forward_data(port, end, datagram)
             return
         admitted = self._admit(port, datagram)
         if admitted is None:
             return
         for end in self._egress_ends(port, datagram.kind):
-            if self.forwards(port, end.port, datagram.kind):
-                end.carry_data(admitted)
+            self._forward_data(port, end, admitted)
+
+    def _forward_data(self, port: str, end: LinkEnd, datagram: Datagram) -> None:
+        """Send the fragments of a datagram that the filters permit between two ports."""
+        if self.forwards(port, end.port, datagram.kind):
+            end.carry_data(datagram)
+        elif self._filters is not None and len(datagram.kind.sizes) > 1:
+            passes = partial(self._filters.passes, port, end.port, datagram.kind.packet())
+            if (part := datagram.filtered(first=passes(), later=passes(later=True))) is not None:
+                end.carry_data(part)
 
     def _egress_ends(self, port: str, kind: DatagramType) -> tuple[LinkEnd, ...]:
         """Return the egress link ends for datagrams of the given type.

@@ -8,13 +8,20 @@ as forwarded.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from ipaddress import IPv4Network, IPv6Network
 from itertools import product
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.net.protocols.dialect import Dialect
-from _mcast.net.protocols.firewall.bridged import BridgePath, Flattener, bridged_rules, port_patterns
+from _mcast.net.protocols.firewall.bridged import (
+    BridgePath,
+    FlatRule,
+    Flattener,
+    bridged_rules,
+    distinguishes_fragments,
+    port_patterns,
+)
 from _mcast.net.protocols.firewall.conditions import Field, NameCondition
 from _mcast.net.protocols.firewall.loading import load_doubts, load_ruleset
 from _mcast.net.protocols.firewall.outcomes import BRIDGED_HOOKS, TooManyRulesError
@@ -29,8 +36,8 @@ from ..types.filters import FilterKind, FilterRule, SwitchFilter
 from .firewall import read_firewall
 from .switch_entry import SwitchEntry
 
-_Chains = tuple[tuple[str, tuple[FilterRule, ...]], ...]
-"""The netfilter base chains that drop bridged packets, as pairs of hook name and filter rules."""
+_Chains = tuple[tuple[str, tuple[FilterRule, ...], tuple[FilterRule, ...]], ...]
+"""The base chains that drop bridged packets, each with its hook, its rules and its ``fragment_rules``."""
 
 
 def plan_bridge_firewalls(
@@ -134,11 +141,16 @@ class _Firewall:
                 egress=targets[0].label,
                 sources=(subnet, *senders),
             )
-            for hook, rules in self._flatten(path):
+            for hook, rules, fragment_rules in self._flatten(path):
                 exits = () if hook == "prerouting" else egress
                 if exits != ingress or len(ingress) > 1:
                     item = SwitchFilter(
-                        kind=FilterKind.FIREWALL, ingress=ingress, egress=exits, rules=rules, line=self._line
+                        kind=FilterKind.FIREWALL,
+                        ingress=ingress,
+                        egress=exits,
+                        rules=rules,
+                        fragment_rules=fragment_rules,
+                        line=self._line,
                     )
                     found[item] = None
         yield from found
@@ -174,11 +186,15 @@ class _Firewall:
         found = []
         for version, hook in product((4, 6), BRIDGED_HOOKS):
             for base, chains in self._ruleset.base_chains(version, hook):
-                rules = tuple(
-                    FilterRule(conditions=rule.conditions, drops=rule.drops, text=_quote(rule.text))
-                    for rule in flattener.flatten(version, base, chains)
-                )
-                found += [(hook, rules)] if rules else []
+                rules = _filter_rules(flattener.flatten(version, base, chains))
+                later: tuple[FilterRule, ...] = ()
+                has_fragment_rules = distinguishes_fragments(self._ruleset, version)
+                if has_fragment_rules:
+                    later = _filter_rules(flattener.flatten(version, base, chains, later=True))
+                if rules or later:
+                    found.append(
+                        (hook, rules, (*later, FilterRule(drops=False)) if has_fragment_rules else ())
+                    )
         return tuple(found)
 
     def _assume(self, predicate: str) -> None:
@@ -186,6 +202,12 @@ class _Firewall:
             self._assumed.add(predicate)
             reason = f"the firewall of {self._bridge} {predicate}"
             self._errors.assume(self._loc, AssumptionCode.FIREWALL_RULE, reason, line=self._line)
+
+
+def _filter_rules(rules: Iterable[FlatRule]) -> tuple[FilterRule, ...]:
+    return tuple(
+        FilterRule(conditions=rule.conditions, drops=rule.drops, text=_quote(rule.text)) for rule in rules
+    )
 
 
 def _quote(rule: str) -> str:

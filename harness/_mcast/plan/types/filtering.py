@@ -60,6 +60,13 @@ def dropping_rule(rules: Iterable[FilterRule], packet: Packet, *, later: bool = 
     return first if first is not None and first.drops else None
 
 
+def dropping_rule_of(item: SwitchFilter, packet: Packet, *, later: bool = False) -> FilterRule | None:
+    """Like ``dropping_rule``, but for a switch's filter. A firewall treats fragments unlike an ACL."""
+    if item.kind is not FilterKind.FIREWALL:
+        return dropping_rule(item.rules, packet, later=later)
+    return dropping_rule(item.fragment_rules if later and item.fragment_rules else item.rules, packet)
+
+
 def query_packet(source: Address) -> Packet:
     """Return an IGMP or MLD general query packet with the given source address."""
     return _message(source, _ALL_HOSTS[source.version], _MESSAGE_TYPES[source.version][0])
@@ -102,11 +109,13 @@ class ForwardingFilters:
             for item in switch.filters
             if item.ingress and item.egress
         )
+        self.separates_fragments = any(item.fragment_rules for _, _, item in self._filters)
+        """Whether a filter can drop only some fragments of a datagram."""
 
-    def passes(self, ingress: str, egress: str, packet: Packet) -> bool:
-        """Return whether the switch may forward a packet from one port to another."""
+    def passes(self, ingress: str, egress: str, packet: Packet, *, later: bool = False) -> bool:
+        """Return whether the switch may forward a packet, or its later fragments, between two ports."""
         return not any(
-            ingress in sources and egress in targets and dropping_rule(item.rules, packet)
+            ingress in sources and egress in targets and dropping_rule_of(item, packet, later=later)
             for sources, targets, item in self._filters
         )
 
@@ -133,7 +142,7 @@ class LinkFilter:
         """
         if (self.only and source_mac not in self.only) or (self.exempt and source_mac == self.exempt):
             return None
-        return dropping_rule(self.planned.rules, packet, later=later)
+        return dropping_rule_of(self.planned, packet, later=later)
 
 
 def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:

@@ -66,6 +66,11 @@ class SwitchFilter:
     """
     members: tuple[int, ...] = optional(())
     """The positions of the member links of ``mlag_port``."""
+    fragment_rules: tuple[FilterRule, ...] = optional(())
+    """The rules that replace ``rules`` for all fragments of a datagram except the first.
+
+    Only a bridge firewall without connection tracking has them. The last rule accepts every fragment.
+    """
 
     def __str__(self) -> str:
         """Describe the filter, e.g. ``inbound ACL SERVERS on p1, p2``."""

@@ -322,7 +322,8 @@ def _configured_names(plan: Plan) -> Iterator[tuple[str, str]]:
                 names.append(("name", packet_filter.name))
             lines += (packet_filter.line, *(rule.line for rule in packet_filter.rules))
             if packet_filter.kind is FilterKind.FIREWALL:
-                yield from _firewall_names("\n".join(rule.text for rule in packet_filter.rules))
+                rules = (*packet_filter.rules, *packet_filter.fragment_rules)
+                yield from _firewall_names("\n".join(rule.text for rule in rules))
     names += (("file", line.rpartition(":")[0] or line) for line in lines)
     yield from _identifying(names)
 

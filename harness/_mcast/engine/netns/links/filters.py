@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count, product
 
 from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
+from _mcast.net.wire.ipv6 import PROTOCOL_FRAGMENT
 from _mcast.plan.types.filtering import LinkFilter, link_filters
 from _mcast.plan.types.filters import FilterRule, SwitchFilter
 from _mcast.plan.types.model import End, Plan
@@ -49,7 +50,12 @@ _NETWORK = {
 }
 _FRAGMENT_OFFSET: Rule = (nft.payload((6, 2)), nft.mask(b"\x1f\xff"))
 _FIRST_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2)))
-_LATER_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2), Cmp.NFT_CMP_NEQ))
+_NOT_ZERO = nft.compare(bytes(2), Cmp.NFT_CMP_NEQ)
+_FRAGMENT_HEADER: Rule = (nft.payload((6, 1)), nft.compare(bytes((PROTOCOL_FRAGMENT,))))
+_LATER_FRAGMENT: dict[int, Rule] = {
+    4: (*matches.IPV4, *_FRAGMENT_OFFSET, _NOT_ZERO),
+    6: (*matches.IPV6, *_FRAGMENT_HEADER, nft.payload((42, 2)), nft.mask(b"\xff\xf8"), _NOT_ZERO),
+}
 
 
 class InstalledTables:
@@ -173,7 +179,7 @@ class FilterTable:
         selection: Rule = (source, self.lookup(item.only)) if item.only else ()
         if item.exempt:
             selection += (source, nft.compare(item.exempt, Cmp.NFT_CMP_NEQ))
-        self.attach([selection], item.planned.rules, Hook.NETDEV_EGRESS, device)
+        self._attach_filter(selection, item.planned, Hook.NETDEV_EGRESS, device)
 
     def add_forwarding_filter(self, item: SwitchFilter) -> None:
         """Add an nftables filter for the frames that the bridge forwards from a set of ingress ports to a set
@@ -182,7 +188,15 @@ class FilterTable:
         selection: Rule = ()
         for key, ports in ((Meta.NFT_META_IIFNAME, item.ingress), (Meta.NFT_META_OIFNAME, item.egress)):
             selection += (nft.meta(key), self.lookup(frozenset(map(name_field, ports)), names=True))
-        self.attach([selection], item.rules, Hook.FORWARD)
+        self._attach_filter(selection, item, Hook.FORWARD)
+
+    def _attach_filter(
+        self, selection: Rule, item: SwitchFilter, hook: Hook, device: str | None = None
+    ) -> None:
+        later = list(_LATER_FRAGMENT.values()) if item.fragment_rules else []
+        self.attach([selection], item.rules, hook, device, exempt=later)
+        if later:
+            self.attach([(*selection, *match) for match in later], item.fragment_rules, hook, device)
 
     def lookup(self, keys: frozenset[bytes], *, names: bool = False) -> Expression:
         """Return an expression that matches the given addresses of one family, or interface ``names``."""
@@ -221,7 +235,7 @@ def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:
     """Translate a switch filter rule into nftables rules, one for each combination of the value ranges that
     it matches.
 
-    Non-initial IPv4 fragments have no port numbers. As in a switch ACL, a rule that matches on port numbers
+    Non-initial fragments have no port numbers. As in a switch ACL, a rule that matches on port numbers
     can permit such fragments but never denies them. The first fragment therefore determines whether a
     datagram is delivered.
     """
@@ -237,8 +251,8 @@ def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:
         start = sum(header, ())
         for ports in product(*transport):
             yield (*start, *(_FIRST_FRAGMENT if may_be_fragment else ()), *sum(ports, ()), *action)
-        if may_be_fragment and not rule.drops:
-            yield (*start, *_LATER_FRAGMENT, *action)
+        if transport and not rule.drops:
+            yield (*start, *_LATER_FRAGMENT[version], *action)
 
 
 def _comparisons(condition: RangeCondition, version: int) -> list[Rule]:

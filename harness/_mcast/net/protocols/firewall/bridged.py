@@ -85,6 +85,20 @@ def bridged_rules(ruleset: Ruleset) -> Iterator[FirewallRule]:
     return (rule for chains in tables.values() for chain in chains.values() for rule in chain.rules)
 
 
+def distinguishes_fragments(ruleset: Ruleset, version: int) -> bool:
+    """Return whether the rules can treat the later fragments of a datagram differently from the first.
+
+    Only the first fragment has ports. Connection tracking reassembles the datagram before any rule sees it.
+    """
+    if ruleset.uses_conntrack(version):
+        return False
+    for rule in bridged_rules(ruleset):
+        tests_ports = any(part.field in _PORTS for part in simple_conditions(rule.conditions))
+        if tests_ports or any(match.tests_fragments for match in rule.unknown_matches):
+            return True
+    return False
+
+
 def port_patterns(ruleset: Ruleset) -> tuple[NameCondition, ...]:
     """Return a condition for each bridge port name that a ``physdev`` match mentions."""
     matches = (match for rule in bridged_rules(ruleset) for match in rule.unknown_matches)
@@ -110,10 +124,13 @@ class Flattener:
         self._path = path
         self._state = state
 
-    def flatten(self, version: int, base: Chain, chains: dict[str, Chain]) -> tuple[FlatRule, ...]:
+    def flatten(
+        self, version: int, base: Chain, chains: dict[str, Chain], *, later: bool = False
+    ) -> tuple[FlatRule, ...]:
         """Convert a netfilter base chain to a flat list of rules in which the first matching rule applies.
 
-        Packets that match no rule are accepted. Raises TooManyRulesError.
+        Packets that match no rule are accepted. With ``later``, the result applies to all fragments of a
+        datagram except the first. Raises TooManyRulesError.
         """
         messages = (ICMP, IGMP) if version == 4 else (ICMPV6,)
         found: list[FlatRule] = []
@@ -123,7 +140,10 @@ class Flattener:
             (_PIM, exactly(Field.PROTOCOL, TCP, UDP, *messages, negated=True), ()),
         ):
             sample = self._sample(version, protocol, base)
-            resolver = _Resolver(self._path, version, sample, {*_COMMON, *fields})
+            if later:
+                resolver = _Resolver(self._path, version, sample.fragment(1), set(_COMMON), later=True)
+            else:
+                resolver = _Resolver(self._path, version, sample, {*_COMMON, *fields})
             resolved = {
                 name: replace(chain, rules=list(map(resolver.resolve, chain.rules)))
                 for name, chain in chains.items()
@@ -195,6 +215,7 @@ class Flattener:
             destination=address,
             message_type=_MLD_QUERY if protocol == ICMPV6 else None,
             state=self._state if protocol == UDP else None,
+            fragments=(0, 0),  # flat rules cannot test the sizes
         )
         sample = PacketState(Direction.IN, packet, ())
         sample.values[Field.IN_INTERFACE] = "" if base.hook == "postrouting" else self._path.bridge
@@ -207,11 +228,21 @@ class _Resolver:
     """Reduces rules to conditions on the ``variable`` fields. All other fields have the ``sample``'s values.
 
     ``guessed`` holds the texts of the rules that name a bridge port although the port's name is unknown.
-    ``never`` holds those of the rules whose unknown matches are false.
+    ``never`` holds those of the rules whose unknown matches are false. With ``later``, the sample is a
+    fragment other than the first.
     """
 
-    def __init__(self, path: BridgePath, version: int, sample: PacketState, variable: set[Field]) -> None:
+    def __init__(
+        self,
+        path: BridgePath,
+        version: int,
+        sample: PacketState,
+        variable: set[Field],
+        *,
+        later: bool = False,
+    ) -> None:
         self._path, self._version, self._sample, self._variable = path, version, sample, variable
+        self._later = later
         self.guessed: set[str] = set()
         self.never: set[str] = set()
 
@@ -230,6 +261,8 @@ class _Resolver:
         return plain
 
     def _result(self, match: UnknownMatch, rule: FirewallRule) -> bool | None:
+        if self._later and match.tests_fragments and match.assumed is not None:
+            return not match.assumed
         if match.kind is not MatchKind.BRIDGE_PORT:
             return None if match.kind is MatchKind.RATE and match.assumed else match.assumed
         port = self._path.ingress if match.field is Field.IN_INTERFACE else self._path.egress
