@@ -17,6 +17,7 @@ from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, UDP, Packet
 from _mcast.net.protocols.fragments import packet_sizes, routers_fragment, udp_payload
 from _mcast.net.wire.membership import Address
+from _mcast.plan.types.devices import BLOCKING_PORT
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from ..common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
 from ..common.rate_queue import RateQueues, StreamLoad
@@ -213,6 +214,7 @@ class LinkEnd:
         "last_out_s",
         "mtu",
         "port",
+        "stp_gate",
         "up",
     )
 
@@ -227,6 +229,8 @@ class LinkEnd:
         self.impairments: tuple[Impairment, ...] = ()
         self.is_underlay = False
         self.filter: _Filter | None = None
+        self.stp_gate: Callable[[bytes], Receive | None] | None = None
+        """A function that returns the recipient of a control frame that crosses the link despite STP."""
         self.last_out_s = 0.0
         """The time at which the last delayed frame from this link end reaches the other end."""
         self.headers_of: Callable[[Datagram], bytes] | None = None
@@ -272,18 +276,20 @@ class LinkEnd:
 
     def carry(self, frame: bytes) -> None:
         """Send an IGMP, MLD or PIM frame to the other end of the link."""
-        receive = self._receive
-        if not self.up or receive is None:
+        receive, impairments = self._receive if self.up else None, self.impairments
+        if self.stp_gate is not None and (recipient := self.stp_gate(frame)) is not None:
+            receive, impairments = recipient, tuple(item for item in impairments if item != BLOCKING_PORT)
+        if receive is None:
             return
         if self.filter is not None and not self.filter.passes_frame(frame):
             return
-        if not self.impairments:
+        if not impairments:
             self._arrive((receive, self.far_port, frame))
             return
         traits = traits_of(frame)
         if self._holds is not None and self._holds.corrupts(traits):
             return
-        for out_s in self._times(traits, len(frame)):
+        for out_s in self._times(traits, len(frame), impairments):
             self._deliver(out_s, partial(receive, self.far_port, frame))
 
     # --- data ---------------------------------------------------------------------------------------------
@@ -358,7 +364,7 @@ class LinkEnd:
                 if position or datagram.kind.protocol != UDP:
                     continue  # The packet has no checksum that could be invalid.
                 datagram = replace(datagram, is_corrupted=True)
-            for out_s in self._times(traits, traits.size + ETHERNET_HEADER):
+            for out_s in self._times(traits, traits.size + ETHERNET_HEADER, self.impairments):
                 if len(packets) == 1:
                     self._deliver(out_s, partial(far.receive_data, self.far_port, datagram))
                 else:
@@ -367,10 +373,12 @@ class LinkEnd:
             part = replace(datagram, fragments=tuple(positions))
             self._deliver(out_s, partial(far.receive_data, self.far_port, part))
 
-    def _times(self, traits: FrameTraits, length: int) -> tuple[float, ...]:
+    def _times(
+        self, traits: FrameTraits, length: int, impairments: Iterable[Impairment]
+    ) -> tuple[float, ...]:
         if self._chance is None or self._holds is None:
             return (self._events.now,)
-        for impairment in self.impairments:
+        for impairment in impairments:
             if (
                 impairment.has_stateless_loss
                 and applies_to_traits(impairment, traits)

@@ -66,7 +66,7 @@ class Network:
         self._make_devices(hosts_speed)
         self._connect_links()
         self._standing_by = BondLinks(plan, self._ends)
-        self.stp_bridges = StpBridges(plan, events, self.switches)
+        self.stp_bridges = StpBridges(plan, events, self.switches, self._ends)
 
     @cached_property
     def udp(self) -> Udp:

@@ -192,11 +192,11 @@ class Simulation:
         """Make hosts join the groups that their network stacks join automatically.
 
         At this stage, a lab assigns addresses to its Linux hosts, which makes the hosts forget any MLDv1
-        querier that they have seen.
+        querier that they have seen. They still answer a query of an MLDv2 querier.
         """
         for host in self.network.hosts.values():
             if not host.plan.emulated:
-                host.rejoin((Dialect.MLD,))
+                host.rejoin((Dialect.MLD,), carrier=True)
             host.join_own_groups()
 
     def _wait_for_queries(self) -> None:

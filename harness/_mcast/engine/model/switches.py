@@ -191,6 +191,13 @@ class SimulatedSwitch(SnoopingDriver):
         sends = self._receive(port, frame, self._events.now)
         self._finish(() if self._forward_as_batch(port, frame, sends) else sends)
 
+    def snoop(self, port: str, frame: bytes) -> None:
+        """Learn from an IGMP, MLD or PIM frame without forwarding it, as in the learning state of STP."""
+        if not is_general_query(frame):
+            self._events.changes += 1
+        sends = self._receive(port, frame, self._events.now)
+        self._finish([send for send in sends if send.frame != frame])
+
     def _forward_as_batch(self, port: str, frame: bytes, sends: list[Send]) -> bool:
         """Try to forward a query to all egress ports in one batch. Return whether the query was forwarded."""
         if len(sends) < _MIN_BATCH_PORTS or any(send.frame is not frame for send in sends):

@@ -18,7 +18,7 @@ from typing import assert_never
 
 from ..wire import membership
 from ..wire.malformed import Malformed
-from ..wire.membership import Address, GroupRecord, Message, RecordType
+from ..wire.membership import Address, GroupRecord, Message
 from . import report_size
 from .deadlines import SmallDeadlines
 from .dialect import Dialect, never_reported
@@ -146,12 +146,13 @@ class MembershipHost:
         """Report every group membership as a new join after the interface has come up.
 
         State learned on the old link is discarded. ``carrier`` is true if the interface only lost its
-        carrier, in which case Linux does not report groups that are in INCLUDE mode.
+        carrier, in which case Linux does not report groups that are in INCLUDE mode, and still answers a
+        general query that it has received (ipv6_mc_up).
         """
         self._sync_timers()
         joined, self._joined = self._joined, {}
         self._robustness = self._config.robustness
-        self._forget_pending()
+        self._forget_pending(keeps_answer=carrier and self._config.linux)
         if not (self._config.linux and self._config.dialect is Dialect.IGMP):
             self._older_queriers.clear()
             self._update_version()
@@ -346,32 +347,14 @@ class MembershipHost:
         required.
         """
         change = self._changes[group]
-        records = self._change_of(group, change)
+        known = self._joined.get(group)
+        records = change.next_records(group, NO_SOURCE if known is None else known.wanted)
         if change.done:
             del self._changes[group]
         else:
             delay_s = self._rng.uniform(0, self._config.unsolicited_v3_s)
             self._timers.set(change.timer, now + delay_s)
         return self._send_records(records)
-
-    def _change_of(self, group: Address, change: PendingChange) -> tuple[GroupRecord, ...]:
-        """Build the state-change records (RFC 9776 section 5.1) and decrement their retransmission counts."""
-        known = self._joined.get(group)
-        wanted = NO_SOURCE if known is None else known.wanted
-        includes = wanted.mode is FilterMode.INCLUDE
-        if change.mode_left:
-            change.mode_left -= 1
-            kind = RecordType.TO_IN if includes else RecordType.TO_EX
-            return (GroupRecord(type=kind, group=group, sources=wanted.sources),)
-        changed = tuple(change.sources_left)
-        for source in changed:
-            change.sources_left[source] -= 1
-            if not change.sources_left[source]:
-                del change.sources_left[source]
-        allowed = tuple(source for source in changed if (source in wanted.sources) is includes)
-        blocked = tuple(source for source in changed if source not in allowed)
-        kinds = ((RecordType.ALLOW, allowed), (RecordType.BLOCK, blocked))
-        return tuple(GroupRecord(type=kind, group=group, sources=some) for kind, some in kinds if some)
 
     # --- queries --------------------------------------------------------------------------------------------
 
@@ -495,10 +478,7 @@ class MembershipHost:
         if version != self._version:
             self._version = version
             self._uses_records = version >= self._config.dialect.records_version
-            answer_s = self._timers.at(self._general)
-            self._forget_pending()
-            if answer_s is not None and self._config.linux and self._config.dialect is Dialect.IGMP:
-                self._timers.set(self._general, answer_s)
+            self._forget_pending(keeps_answer=self._config.linux and self._config.dialect is Dialect.IGMP)
 
     def _schedule_report(self, timer: Timer, due_s: float, latest_s: float) -> None:
         """Schedule a report. A running timer is reset only if it would fire too late (RFC 2236 section 3)."""
@@ -553,34 +533,27 @@ class MembershipHost:
         if not self._uses_records:
             return self._report(known, now)
         sources, known.queried = known.queried, ()
-        record = self._current(known, sources)
+        record = known.current_record(sources)
         return [] if record is None else self._send_records((record,))
 
     def _report_state(self) -> list[Effect]:
         """Report the current state of all joined groups."""
         if not self._cached_state_report:
-            found = (self._current(joined_group, ()) for joined_group in self._joined.values())
+            found = (joined_group.current_record() for joined_group in self._joined.values())
             records = tuple(record for record in found if record is not None)
             self._cached_state_report = self._send_records(records) if records else []
         return list(self._cached_state_report)
 
-    def _current(self, known: JoinedGroup, queried: tuple[Address, ...]) -> GroupRecord | None:
-        """Return the current-state record for a group, or for the queried sources of the group.
+    def _forget_pending(self, *, keeps_answer: bool) -> None:
+        """Cancel pending reports, as required after a version change (RFC 9776 section 7.2.1).
 
-        Return None if the host has nothing to report.
+        With ``keeps_answer``, the answer to a general query of version 3 remains scheduled.
         """
-        wanted = known.wanted
-        includes = wanted.mode is FilterMode.INCLUDE
-        if not queried:
-            kind = RecordType.IS_IN if includes else RecordType.IS_EX
-            return GroupRecord(type=kind, group=known.group, sources=wanted.sources)
-        sources = tuple(source for source in queried if (source in wanted.sources) is includes)
-        return GroupRecord(type=RecordType.IS_IN, group=known.group, sources=sources) if sources else None
-
-    def _forget_pending(self) -> None:
-        """Cancel pending reports, as required after a version change (RFC 9776 section 7.2.1)."""
+        answer_s = self._timers.at(self._general)
         self._repeat = None
         self._timers.clear()
+        if keeps_answer and answer_s is not None:
+            self._timers.set(self._general, answer_s)
         self._changes.clear()
         for joined_group in self._joined.values():
             joined_group.queried = ()

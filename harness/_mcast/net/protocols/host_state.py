@@ -1,12 +1,12 @@
-"""State kept by a host's membership state machine: joined groups, timers and cached responses."""
+"""State kept by a host's membership state machine: joined groups, their records, and timers."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ..wire.membership import Address, ControlFrame
-from .effects import Effect, SourceFilter
+from ..wire.membership import Address, ControlFrame, GroupRecord, RecordType
+from .effects import Effect, FilterMode, SourceFilter
 
 
 class TimerPurpose(Enum):
@@ -51,6 +51,19 @@ class JoinedGroup:
     reuse.
     """
 
+    def current_record(self, queried: tuple[Address, ...] = ()) -> GroupRecord | None:
+        """Return the current-state record for the group, or for the queried sources of the group.
+
+        Return None if the host has nothing to report.
+        """
+        wanted = self.wanted
+        includes = wanted.mode is FilterMode.INCLUDE
+        if not queried:
+            kind = RecordType.IS_IN if includes else RecordType.IS_EX
+            return GroupRecord(type=kind, group=self.group, sources=wanted.sources)
+        sources = tuple(source for source in queried if (source in wanted.sources) is includes)
+        return GroupRecord(type=RecordType.IS_IN, group=self.group, sources=sources) if sources else None
+
 
 @dataclass(frozen=True, slots=True, eq=False)
 class RepeatedQuery:
@@ -82,3 +95,20 @@ class PendingChange:
     def done(self) -> bool:
         """Whether all retransmissions of the state-change report have been sent."""
         return not self.mode_left and not self.sources_left
+
+    def next_records(self, group: Address, wanted: SourceFilter) -> tuple[GroupRecord, ...]:
+        """Build the state-change records for a filter, and decrement their retransmission counts."""
+        includes = wanted.mode is FilterMode.INCLUDE
+        if self.mode_left:
+            self.mode_left -= 1
+            kind = RecordType.TO_IN if includes else RecordType.TO_EX
+            return (GroupRecord(type=kind, group=group, sources=wanted.sources),)
+        changed = tuple(self.sources_left)
+        for source in changed:
+            self.sources_left[source] -= 1
+            if not self.sources_left[source]:
+                del self.sources_left[source]
+        allowed = tuple(source for source in changed if (source in wanted.sources) is includes)
+        blocked = tuple(source for source in changed if source not in allowed)
+        kinds = ((RecordType.ALLOW, allowed), (RecordType.BLOCK, blocked))
+        return tuple(GroupRecord(type=kind, group=group, sources=some) for kind, some in kinds if some)

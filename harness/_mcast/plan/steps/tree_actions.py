@@ -99,7 +99,8 @@ class TreeActions:
         in_tree = {end.device for cable in self._cables for end in cable if end not in self._host_ends}
         for name, changes_s in self._tree.hello_changes_s.items():
             if name in in_tree and chassis_of(name) in with_stp:
-                yield StpBridge(switch=name, hello_changes_s=tuple(changes_s))
+                timers = tuple(self._tree.port_timers[name])
+                yield StpBridge(switch=name, hello_changes_s=tuple(changes_s), port_timers=timers)
 
     def _waiting_block(self, links: Iterable[int], at_s: float) -> PortBlock | None:
         ends = tuple(self._cables[link][0] for link in links if self._tree.waits(link))

@@ -22,6 +22,7 @@ from _mcast.scenario.sections.switch_tree import SwitchTree
 from ..resolve.device_names import chassis_of
 from ..resolve.reachability import breadth_first_search
 from ..types.devices import PlanLink
+from ..types.native_tree import PortTimer
 from .loops import find_loops
 from .tree_protocol import PortId, TreeProtocol
 
@@ -158,6 +159,8 @@ class SpanningTree:
         """The silent links whose ports forward, but which another path has replaced."""
         self.hello_changes_s: dict[str, list[float]] = {}
         """The times at which each switch starts and stops receiving a root's BPDUs, if timers apply."""
+        self.port_timers: dict[str, list[PortTimer]] = {name: [] for name in switches}
+        """The periods in which the ports of each switch do not forward, if timers apply."""
 
     @staticmethod
     def from_links(
@@ -336,7 +339,18 @@ class _TimedTree(SpanningTree):
         self._blocking = self._find_blocking_ends(0.0)
         self.forwarding = {number for number, link in enumerate(links) if link.a in settings.host_links}
         self.forwarding.update(self._up.intersection(self._ports).difference(self._blocking))
+        self._forwards_at_s: dict[PortId, float | None] = {}
         self._note_hellos(0.0)
+        self._note_port_timers(0.0)
+
+    def _note_port_timers(self, now_s: float) -> None:
+        for number, ports in self._ports.items():
+            link = self._plan_links[number]
+            for (switch, name), port in zip((link.a, link.b), ports, strict=True):
+                until_s = self._protocol.forwards_at_s.get(port)
+                if until_s != self._forwards_at_s.get(port, -math.inf):
+                    self._forwards_at_s[port] = until_s
+                    self.port_timers[switch].append(PortTimer(port=name, since_s=now_s, until_s=until_s))
 
     def _note_hellos(self, now_s: float) -> None:
         for rank, name in enumerate(self._ranked):
@@ -379,6 +393,7 @@ class _TimedTree(SpanningTree):
             self._changed_s = math.inf
             self._protocol.advance(now_s)
             self._note_hellos(now_s)
+            self._note_port_timers(now_s)
             yield from self._follow_protocol(now_s)
 
     def _follow_protocol(self, now_s: float) -> Iterator[Change]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from bisect import bisect_right
 from dataclasses import dataclass
 
+from .optional import optional
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NativeTree:
@@ -20,12 +22,26 @@ class NativeTree:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class PortTimer:
+    """A port that stops forwarding at ``since_s``. It listens and then learns until ``until_s``.
+
+    ``until_s`` is None if the port is blocking or has no carrier.
+    """
+
+    port: str
+    since_s: float
+    until_s: float | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class StpBridge:
     """A Linux bridge whose STP takes part in the computed spanning tree."""
 
     switch: str
     hello_changes_s: tuple[float, ...]
     """The times at which the bridge alternately starts and stops receiving the BPDUs of a root."""
+    port_timers: tuple[PortTimer, ...] = optional(())
+    """The timers of the ports in the tree, in chronological order. Each replaces an earlier timer."""
 
     def receives_hellos(self, at_s: float) -> bool:
         """Return whether the BPDUs of a root reach the bridge at a time."""
