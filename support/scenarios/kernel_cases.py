@@ -269,6 +269,16 @@ KERNEL_CASES = {
           - {deliver: feed, from: 75s, result: all}
           - {deliver: specific, from: 51s, result: none}
     """,
+    "answer to the first MLDv2 query renews a membership": """
+        duration: 264s
+        network:
+          switches: {sw1: {profile: class-c, mld: {snooping: on}}}
+          routers: {r1: {on: sw1, mld_querier: {version: 2, max_response: 120s, robustness: 1}}}
+          nodes: {src: {on: sw1}, rx: {on: sw1}}
+        traffic: {feed: {group: "ff15::77", senders: src, receivers: rx}}
+        timeline: [{at: 100s, stop_mld_querier: r1}]
+        expect: [{deliver: feed, result: all}]
+    """,
     "join needs a route": """
         duration: 40s
         network:

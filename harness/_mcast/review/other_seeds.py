@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import pairwise, product
 
@@ -15,6 +15,7 @@ from _mcast.analysis.verdicts.races.report_times import delayed_updates
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.traffic_changes import checked_traffic
 from _mcast.plan.types.model import Plan
@@ -22,6 +23,7 @@ from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
 from .late_timers import with_late_timers
+from .table_limits import with_other_table_sizes
 
 MAX_SEEDS = 24
 _MIN_SEEDS = 3
@@ -29,27 +31,46 @@ _MAX_EVENTS = 20_000
 """The simulated events after which no further seed is tried. Unlike CPU time, they do not vary."""
 _RANDOM_REGIMES = frozenset({"lossy-link", "short-outage"})
 """The subjects of ``built-in-program`` in which chance decides whether a cluster loses its token."""
+_WIDEN = "widen its bound or its time window"
+_SEND_JITTER_S = 0.001
+"""The time by which a program on an idle host can be late."""
 
 
 def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumption]:
-    """Yield a counterexample for each failure with another seed, or with late timers of a Linux bridge.
+    """Yield a counterexample for each failure with another seed, or with another timing or table size.
 
     Raises KeyboardInterrupt.
     """
+    plan = predicted.plan
     if _may_depend_on_seed(predicted, history):
         yield from _try_seeds(predicted)
-        yield from _try_late_timers(predicted.plan)
+        yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
+    yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
+    yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
 
 
-def _try_late_timers(plan: Plan) -> Iterator[Assumption]:
+def _with_send_jitter(history: History) -> Iterator[tuple[str, Plan]]:
+    """Yield a variation if a queue has dropped fragments.
+
+    An exactly periodic sender meets a full queue in the same phase each time. The queue can then drop one
+    small fragment of most datagrams, whereas any jitter makes it drop a large fragment of a few datagrams.
+    """
+    plan = history.plan
+    streams = {number for load in history.queue_loads if load.dropped for number in load.streams}
+    if streams and any(flow.stream.number in streams for flow in fragmented_flows(plan)):
+        condition = "if the senders are up to 1 ms late, so that a full queue drops other fragments"
+        yield condition, replace(plan, send_jitter_s=_SEND_JITTER_S)
+
+
+def _try_variations(
+    plan: Plan, variations: Iterable[tuple[str, Plan]], cause: str, remedy: str
+) -> Iterator[Assumption]:
     seeds = range(plan.seed, plan.seed + _MIN_SEEDS)
-    for (condition, late), seed in product(with_late_timers(plan), seeds):
-        for verdict in predict_or_interrupt(replace(late, seed=seed)).outcome.verdicts:
+    for (condition, varied), seed in product(variations, seeds):
+        for verdict in predict_or_interrupt(replace(varied, seed=seed)).outcome.verdicts:
             if verdict.status is Status.FAILED:
-                reason = (
-                    f"this expectation fails {condition} ({verdict.got}); widen its bound or its time window"
-                )
-                yield as_counterexample(random_outcome(plan, verdict, reason, "bridge-timer"))
+                reason = f"this expectation fails {condition} ({verdict.got}); {remedy}"
+                yield as_counterexample(random_outcome(plan, verdict, reason, cause))
 
 
 def _try_seeds(predicted: Outcome) -> Iterator[Assumption]:
@@ -67,7 +88,7 @@ def _try_seeds(predicted: Outcome) -> Iterator[Assumption]:
 def _report(plan: Plan, seed: int, passed: Verdict, failed: Verdict) -> Assumption:
     reason = (
         f"this expectation passes only by chance, and the model fails it with seed {seed} ({failed.got}); "
-        "widen its bound or its time window"
+        f"{_WIDEN}"
     )
     causes = (
         item.parameter("cause") for item in passed.assumptions if item.code is AssumptionCode.RANDOM_OUTCOME

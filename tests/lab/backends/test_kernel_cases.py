@@ -8,6 +8,7 @@ from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
 from _mcast.review.runs import Runs
+from support.scenarios import port_state_cases
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow]
@@ -41,6 +42,12 @@ def test_emulated_bridge_delivers_what_the_kernel_delivers(name, tmp_path):
 def test_native_spanning_tree_blocks_a_restarted_bridge_for_the_same_time(tmp_path):
     text = scenario_text("restarted bridge with STP blocks its ports")
     run(tmp_path, text.replace("spanning_tree: on", "spanning_tree: {native: on}"), "virtual")
+
+
+@pytest.mark.usefixtures("kernel")
+@pytest.mark.parametrize("name", port_state_cases.PORT_STATE_CASES)
+def test_native_spanning_tree_snoops_before_its_ports_forward(name, tmp_path):
+    run(tmp_path, port_state_cases.scenario_text(name, is_native=True), "virtual")
 
 
 @pytest.mark.parametrize(

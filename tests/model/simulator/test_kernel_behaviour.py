@@ -8,6 +8,7 @@ from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.build import build_all
 from _mcast.review.repetitions import with_repetitions
+from support.scenarios import port_state_cases
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
 from support.tables import row
 
@@ -44,6 +45,13 @@ def doubts_of(network, stream, timeline, expectation):
 @pytest.mark.parametrize("name", KERNEL_CASES)
 def test_model_delivers_what_the_kernel_delivers(name):
     outcome = predicted(scenario_text(name))
+    assert outcome.error is None
+    assert [verdict.got for verdict in outcome.verdicts if verdict.status is not Status.PASSED] == []
+
+
+@pytest.mark.parametrize("name", port_state_cases.PORT_STATE_CASES)
+def test_bridge_snoops_before_its_ports_forward(name):
+    outcome = predicted(port_state_cases.scenario_text(name, is_native=False))
     assert outcome.error is None
     assert [verdict.got for verdict in outcome.verdicts if verdict.status is not Status.PASSED] == []
 

@@ -163,6 +163,8 @@ class Plan:
     relays_on_demand: bool = optional(False)
     """Whether the kernel forwards the frames of a relayed link until an impairment needs the relay."""
     streams: tuple[PlanStream, ...]
+    send_jitter_s: float = optional(0.0)
+    """The longest random delay of a sender that has no competitor. Only the review sets it."""
     tools: tuple[PlanTool, ...] = ()
     bulk: tuple[PlanBulk, ...] = optional(())
     connections: tuple[PlanConnections, ...] = optional(())

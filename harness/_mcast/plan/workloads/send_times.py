@@ -46,10 +46,11 @@ class SendTimes:
     def sent_at(self, stream: PlanStream, sender: str, sequence: int) -> float:
         """Return the time of a datagram, which precedes the sender's next datagram and the next step."""
         due_s = stream.sent_at(sequence)
-        if not self.competes(stream, sender, due_s):
+        max_delay_s = _MAX_DELAY_S if self.competes(stream, sender, due_s) else self._plan.send_jitter_s
+        if not max_delay_s or due_s >= self._changes_s[-1]:
             return due_s
         next_change_s = self._changes_s[bisect_right(self._changes_s, due_s)]
-        range_s = min(stream.period_s, _MAX_DELAY_S, (next_change_s - due_s) / 2)
+        range_s = min(stream.period_s, max_delay_s, (next_change_s - due_s) / 2)
         key = f"{self._plan.seed} {stream.number} {sender} {sequence // stream.burst}".encode()
         drawn = int.from_bytes(blake2b(key, digest_size=_HASH_BYTES).digest())
         return due_s + range_s * drawn / (1 << 8 * _HASH_BYTES)
