@@ -44,6 +44,7 @@ VLANS = """
           nodes: {src: {on: br0.1}, rx: {on: br0.1}, idle: {on: br0.1}, other: {on: br0.10}}"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("network", "count", "load", "causes"),
     [
