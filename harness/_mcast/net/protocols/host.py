@@ -31,7 +31,6 @@ from .query_validation import is_suspicious
 NO_SOURCE = SourceFilter(mode=FilterMode.INCLUDE)
 """The source filter of a group that the host has not joined: INCLUDE mode with no sources."""
 
-
 _MIN_MLD_ROBUSTNESS = 2
 """The minimum MLD robustness variable that Linux adopts from a querier (MLD_QRV_DEFAULT)."""
 REPORT_DELAY_S = 0.025
