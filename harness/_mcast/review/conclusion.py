@@ -16,6 +16,7 @@ from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import Problem, ScenarioError, write_error
 from _mcast.files import write_atomically
 from _mcast.verdict.acceptance import unaccepted
+from _mcast.verdict.counterexamples import as_counterexample
 
 FILE = "review.json"
 
@@ -80,13 +81,15 @@ def apply_review(outcome: Outcome) -> Outcome:
     if outcome.status is not Status.PASSED:
         return outcome
     doubts, file = list(review.doubts), str(outcome.plan.file)
+    is_unprovable = all(control.is_inapplicable for control in review.open_controls)
     for control in review.open_controls:
         reason = (
             f"it is unknown whether {control.fault} would violate the expectations of the fix "
             f"{outcome.plan.variant}: {control.reason}"
         )
         code = AssumptionCode.UNEVALUATED_CONTROL
-        doubts.append(code.assumption(file=file, line=control.line, reason=reason, fault=control.fault))
+        doubt = code.assumption(file=file, line=control.line, reason=reason, fault=control.fault)
+        doubts.append(as_counterexample(doubt) if is_unprovable else doubt)
     ineffective = []
     for control in review.omitted_faults:
         code, fix = AssumptionCode.UNPROVED_FIX, outcome.plan.variant

@@ -47,10 +47,7 @@ def predict_controls(fix: LoadedVariant, outcome: Outcome) -> Iterator[Control]:
     is_predictable = bool(fix.faults) and _model_passes(outcome)
     for experiment in plan_experiments(fix):
         trial = _Trial(fix, outcome, experiment, _simulator(outcome))
-        if is_predictable:
-            control = trial.predict()
-        else:  # the model might fail the expectations with or without the fault
-            control = trial.unevaluated("the model cannot reproduce the run of the fix; run the fix in a lab")
+        control = trial.predict() if is_predictable else trial.defer()
         yield control
         if control.state is ControlState.VIOLATED:
             return
@@ -128,10 +125,11 @@ class _Trial:
         control = self._compare(simulate)
         has_lab = not self.outcome.virtual or self.outcome.other is not None
         if control.state is ControlState.INEFFECTIVE and has_lab and not _is_exact(runs[-1]):
-            return self.unevaluated("the change may work only in a lab")
-        if control.state is not ControlState.MET:
+            return self._unevaluated("the change may work only in a lab")
+        is_met = control.state is ControlState.MET or (control.is_inapplicable and bool(runs))
+        if not is_met:
             return control
-        # This result can fail the fix, so check that it is not caused by a limit of the model.
+        # This result counts against the fix, so check that it is not caused by a limit of the model.
         own_plan = replace(build(self.experiment.fault), seed=self.outcome.plan.seed)
         own = predict_or_interrupt(own_plan, self.backend)
         is_reproduced = own.outcome.status is Status.PASSED
@@ -140,8 +138,16 @@ class _Trial:
         if not is_decisive(
             has_lab=has_lab, is_reproduced=is_reproduced, is_exact=is_exact, shows_loss=shows_loss
         ):
-            return self.unevaluated("the fault may appear only in a lab; run the fix in a lab")
-        return replace(control, reason=_explain(self.outcome.plan, own_plan, first_loss))
+            return self._unevaluated("the fault may appear only in a lab; run the fix in a lab")
+        return replace(control, reason=control.reason or _explain(self.outcome.plan, own_plan, first_loss))
+
+    def defer(self) -> Control:
+        """Leave the experiment to a lab, because the model might fail it with or without the fault."""
+        try:
+            plan_control(self.fix, self.outcome.plan, self.experiment.fault)
+        except (ScenarioError, InapplicableControlError) as error:
+            return self._unplanned(error)
+        return self._unevaluated("the model cannot reproduce the run of the fix; run the fix in a lab")
 
     def run_in_lab(self, run: _Run) -> Control:
         """Evaluate the experiment with ``run``."""
@@ -150,9 +156,12 @@ class _Trial:
             return replace(control, reason=_explain(self.outcome.plan, build(self.experiment.fault), None))
         return control
 
-    def unevaluated(self, reason: str) -> Control:
-        """Return a control without a result."""
-        return self._control(ControlState.UNEVALUATED, reason)
+    def _unevaluated(self, reason: str, *, is_inapplicable: bool = False) -> Control:
+        return replace(self._control(ControlState.UNEVALUATED, reason), is_inapplicable=is_inapplicable)
+
+    def _unplanned(self, error: HarnessError) -> Control:
+        is_inapplicable = isinstance(error, InapplicableControlError)
+        return self._unevaluated(_describe_error(error), is_inapplicable=is_inapplicable)
 
     def _compare(self, run: _Run) -> Control:
         """Run the fault without the change and, unless the fix is that run, with the change."""
@@ -160,7 +169,7 @@ class _Trial:
         try:
             planned = plan_control(self.fix, self.outcome.plan, experiment.fault)
         except (ScenarioError, InapplicableControlError) as error:
-            return self.unevaluated(_describe_error(error))
+            return self._unplanned(error)
         before = run(planned.plan)
         if before.status is not Status.FAILED or experiment.is_direct:
             return self._conclude(before, self.outcome, planned.omitted)
@@ -180,10 +189,13 @@ class _Trial:
             case Verification.INEFFECTIVE:
                 return self._omitted(ControlState.INEFFECTIVE, "its expectations fail with the whole fault")
             case Verification.NOT_NEEDED if omitted:
-                return self.unevaluated(f"the fault passes the checks that apply to it, but {omitted}")
+                reason = f"the fault passes the checks that apply to it, but {omitted}"
+                return self._unevaluated(reason, is_inapplicable=True)
             case Verification.NOT_NEEDED:
                 return self._control(ControlState.MET)
-        return self.unevaluated(_describe_missing_result(after if before.status is Status.FAILED else before))
+        return self._unevaluated(
+            _describe_missing_result(after if before.status is Status.FAILED else before)
+        )
 
     def _omitted(self, state: ControlState, finding: str) -> Control:
         fix, fault = self.fix, self.experiment.fault.name

@@ -1,11 +1,18 @@
 """A fix passes only if a fault variant would violate its expectations."""
 
+from dataclasses import replace
+
 import pytest
 
+from _mcast.analysis.verdicts.model import Status
 from _mcast.cli import execute
+from _mcast.engine.runner.findings import Review
+from _mcast.engine.runner.outcome import Outcome
 from _mcast.errors import ExitCode
 from _mcast.review import stored_runs
-from multicast_harness import predict, run_scenario
+from _mcast.review.conclusion import apply_review
+from _mcast.review.controls import predict_controls
+from multicast_harness import build, load, predict, run_scenario
 from support.scenarios.missing_querier import DELIVERS, FAULT, fix, write_scenario
 
 SHORT = {**DELIVERS, "until": "120s"}
@@ -85,13 +92,40 @@ def test_control_resolves_steps_that_only_the_fix_has(tmp_path, at, state):
     assert states(predict_fix(tmp_path, fix(window, network={}, timeline=[step]))) == [state]
 
 
-@pytest.mark.parametrize(("delivery", "state"), [(DELIVERS, "violated"), (SHORT, "unevaluated")])
-def test_control_omits_expectations_about_devices_that_only_the_fix_has(tmp_path, delivery, state):
+@pytest.mark.parametrize(
+    ("delivery", "code", "state"),
+    [(DELIVERS, ExitCode.PASSED, "violated"), (SHORT, ExitCode.UNVERIFIED, "unevaluated")],
+)
+def test_control_omits_expectations_about_devices_that_only_the_fix_has(tmp_path, delivery, code, state):
     router = {"routers": {"r1": {"on": "sw1", "querier": True}}}
     outcome = predict_fix(
         tmp_path, fix({"switch": "sw1", "at": "9s", "router_ports": "r1"}, delivery, network=router)
     )
-    assert (outcome.exit_code, states(outcome)) == (ExitCode.PASSED, [state])
+    assert (outcome.exit_code, states(outcome)) == (code, [state])
+
+
+@pytest.mark.parametrize(
+    ("shared", "code"), [([], ExitCode.UNVERIFIED), ([DELIVERS], ExitCode.PASSED)], ids=["none", "one"]
+)
+def test_fix_that_needs_a_lab_is_withheld_only_if_no_check_applies_to_its_fault(tmp_path, shared, code):
+    expect = [{**DELIVERS, "deliver": "own"}, *shared]
+    fixed = fix(*expect, traffic={"own": {"group": "224.0.0.99"}})
+    variant = load(write_scenario(tmp_path, variants={"broken": FAULT, "fixed": fixed})).variant("fixed")
+    # The lab has passed, but the model does not reproduce that run.
+    plan = build(variant)
+    predicted = Outcome(plan=plan, backend="model", status=Status.FAILED)
+    outcome = Outcome(plan=plan, backend="netns", status=Status.PASSED, other=predicted)
+    review = Review(controls=tuple(predict_controls(variant, outcome)))
+    outcome = apply_review(replace(outcome, review=review))
+    assert (outcome.exit_code, states(outcome)) == (code, ["unevaluated"])
+
+
+def test_fault_that_a_lab_could_evaluate_keeps_the_pass_beside_an_inapplicable_control(tmp_path):
+    own = {"own": {"group": "239.1.1.9"}}
+    fixed = fix({**DELIVERS, "deliver": "own"}, traffic=own)
+    outcome = predict_fix(tmp_path, fixed, broken=FAULT, unknown={**LAB_ONLY_FAULT, "traffic": own})
+    assert [control.is_inapplicable for control in outcome.review.controls] == [True, False]
+    assert outcome.exit_code is ExitCode.PASSED
 
 
 def test_fault_that_the_model_cannot_evaluate_is_reported_and_does_not_fail_the_fix(tmp_path):

@@ -21,7 +21,7 @@ STARVED = {"role": "fault", "expect": [{**DELIVERS, "to": "n3", "result": "none"
 PROVED = (ExitCode.PASSED, [])
 REFUTED = (ExitCode.FAILED, [])
 UNPROVED = (ExitCode.PASSED, ["unproved-fix"])
-UNEVALUATED = (ExitCode.PASSED, ["unevaluated-control"])
+UNEVALUATED = (ExitCode.UNVERIFIED, ["unevaluated-control"])
 
 
 def withheld_by(codes):

@@ -34,6 +34,8 @@ class Control:
     reason: str = ""
     is_direct: bool = True
     """Whether the run of the fix differs from the fault only in its change."""
+    is_inapplicable: bool = False
+    """Whether no run can give a result, because only the fix has what its expectations check."""
     line: int = 0
     """The line of the fix in its file."""
     assumptions: tuple[Assumption, ...] = ()
