@@ -36,16 +36,22 @@ class Variations:
         """Return the plan of a changed variant, with the seed and speed of the run. Raises ScenarioError."""
         return replace((self.planner or build)(changed), seed=self.plan.seed, speed=self.plan.speed)
 
+    def plan_with(self, settings: Mapping[Path, source.Node]) -> Plan | None:
+        """Return the plan with other settings, or None if the scenario is invalid with them."""
+        change = partial(_put_all, settings)
+        early = (lambda tree: tree) if self.planner is None else change  # a test plans from the written tree
+        try:
+            return self.plan_like(revise_variant(self.variant, early=early, late=change))
+        except HarnessError:
+            return None
+
     def failing_line(self, settings: Mapping[Path, source.Node]) -> int | None:
         """Return the line of an expectation that fails only with other settings. Raises KeyboardInterrupt.
 
         Return None if there is no such expectation, or if the scenario is invalid with the settings.
         """
-        change = partial(_put_all, settings)
-        early = (lambda tree: tree) if self.planner is None else change  # a test plans from the written tree
-        try:
-            plan = self.plan_like(revise_variant(self.variant, early=early, late=change))
-        except HarnessError:
+        plan = self.plan_with(settings)
+        if plan is None:
             return None
         failed = failed_expectations(predict_or_interrupt(plan).outcome)
         if failed and predict_or_interrupt(self.plan).outcome.status is Status.PASSED:

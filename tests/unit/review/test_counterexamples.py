@@ -95,7 +95,24 @@ def stopped_querier(router):
     }
 
 
+def querying_bridge(**settings):
+    bridge = {"querier": "on", "address": "10.77.0.250", "vlans": [20], **settings}
+    devices = {
+        "switches": {"sw": {"profile": "class-c", "vlans": [20]}},
+        "bridges": {"br": bridge},
+        "links": [["sw", "br"]],
+        "nodes": {"n": {"count": 2, "on": "sw", "vlan": 20}},
+    }
+    return {"duration": "300s", "network": devices, "expect": [DELIVERS]}
+
+
+OTHER_STREAM = {
+    "traffic": {"feed": None, "other": STREAM},
+    "expect": [{**DELIVERS, "deliver": "other"}],
+}
 WITHHELD = {
+    "scenario-warning network.bridges.br.vlan_snooping": querying_bridge(),
+    "unevaluated-control broken": LARGE | with_fix(small_ports(1000), OTHER_STREAM),
     "expiry-after-end sw (probe)": SHORT_PROBE,
     "scenario-warning timeline.0 (partition)": partitioned("tcp"),
     "scenario-warning timeline.0 (querier)": stopped_querier("r2"),
@@ -167,6 +184,14 @@ WITHHELD = {
     },
 }
 PASSED = {
+    "the bridge states its per-VLAN snooping": querying_bridge(vlan_snooping="on"),
+    "a VLAN's querier implies per-VLAN snooping": querying_bridge(
+        querier="off", vlans={20: {"querier": "on"}}
+    ),
+    "the bridge also works without per-VLAN snooping": {
+        "network": {**network("linux-bridge", vlans=[20]), "nodes": querying_bridge()["network"]["nodes"]},
+        "expect": [DELIVERS],
+    },
     "the probe stops explicitly": {
         **SHORT_PROBE,
         "traffic": {"ping": {**SHORT_PROBE["traffic"]["ping"], "stop": "10s"}},
