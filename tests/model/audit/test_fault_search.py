@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import sys
 from collections import Counter
@@ -38,6 +39,12 @@ variants:
   broken:
     expect: [{deliver: feed, result: none}]
   no-invariant: {}
+  expires:
+    network: {switches: {sw1: {querier: off}}}
+    traffic: {feed: {group: 239.1.1.1}}
+    expect: [{deliver: feed, from: 90s, result: all}]
+  heals:
+    expect: [{heals: feed, after: 60s, within: 20s}]
 """
 VARIANT = load(Path("feed.scenario.yaml"), text=SCENARIO).variant("recovers")
 
@@ -322,6 +329,15 @@ def test_command_saves_a_minimal_scenario_that_fails(search):
     assert all(step in saved for step in (*failure["timeline"], "restart_node: client"))
     assert execute(["predict", failure["saved"]]) is ExitCode.FAILED
     assert Path("feed.scenario.yaml").read_text() == SCENARIO
+
+
+@pytest.mark.parametrize(("variant", "findings"), [("expires", ["expiry-after-end"]), ("heals", [])])
+def test_command_reviews_the_run_without_faults_but_leaves_recoveries_to_the_schedules(
+    search, variant, findings
+):
+    code, output = search(variant, "--kind", "loss", "--schedules", "1")
+    assert code is (ExitCode.UNVERIFIED if findings else ExitCode.PASSED), output
+    assert re.findall(r"counterexample \((.+?)\)", output) == findings
 
 
 def test_command_reports_the_coverage_of_a_pass(search):

@@ -12,6 +12,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Record
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.judge import Status
+from _mcast.assumptions import AssumptionCode
 from _mcast.engine.common.programs import default_settings
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.findings import Review
@@ -24,6 +25,7 @@ from _mcast.plan.types import expected
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.programs import ProgramCheck
 from _mcast.reporting.text.terminal import render
+from _mcast.review.assess import assess
 from _mcast.review.checks import find_in_run
 from _mcast.review.runs import Runs
 from _mcast.scenario.file_names import SUFFIX
@@ -33,6 +35,7 @@ from _mcast.scenario.source import APPENDED, Mapping, merge, parse, to_data
 from _mcast.scenario.variant_merging import BASE
 from _mcast.testing.scenario_data import BlockList, dump_scenario, with_auto_backend
 from _mcast.testing.trial import duration
+from _mcast.verdict.acceptance import Acceptance
 from multicast_harness import shipped
 from .baseline import run_baseline
 from .schedule import Schedule, Trial, save_schedule, timeline
@@ -80,16 +83,14 @@ class ScenarioSubject:
     def _run(self, schedule: Schedule, label: str) -> Trial:
         saved = self._saved.get(schedule)
         try:
-            plan = build(load(saved).variant(BASE) if saved else self._with_faults(schedule))
+            variant = load(saved).variant(BASE) if saved else self._with_faults(schedule)
+            plan = build(variant)
         except ScenarioError as error:
             return Trial(schedule=schedule, problem=error.problems[0].message, is_skipped=True)
         # A step without effect means that the scenario's own timeline changes the same link or querier.
         if not saved and (conflicts := [found for found in plan.warnings if found not in self._warnings]):
             return Trial(schedule=schedule, problem=conflicts[0].message, is_skipped=True)
-        outcome, records = self._execute(plan, label)
-        if outcome.status is Status.PASSED:
-            findings = find_in_run(self._variant, outcome, History(records, plan))
-            outcome = replace(outcome, review=Review(doubts=tuple(findings)))
+        outcome = self._try_faults(plan, label) if schedule else self._review_baseline(variant, plan, label)
         failed = [index for index, verdict in enumerate(outcome.verdicts) if verdict.status is Status.FAILED]
         trial = Trial(schedule=schedule, assumptions=outcome.assumptions, environment=self._environment)
         if outcome.status is Status.PASSED:
@@ -141,13 +142,32 @@ class ScenarioSubject:
 
         return revise_variant(self._variant, early=lambda tree: tree, late=append)
 
-    def _execute(self, plan: Plan, label: str) -> tuple[Outcome, Sequence[Record]]:
+    def _try_faults(self, plan: Plan, label: str) -> Outcome:
+        """Run a schedule, and add the findings that need no further run."""
+        outcome, records = self._execute(plan, label)
+        if outcome.status is not Status.PASSED:
+            return outcome
+        findings = find_in_run(self._variant, outcome, History(records, plan))
+        return replace(outcome, review=Review(doubts=tuple(findings)))
+
+    def _review_baseline(self, variant: LoadedVariant, plan: Plan, label: str) -> Outcome:
+        """Run without faults and apply the whole review, except that the schedules test each recovery."""
+        code = AssumptionCode.UNTESTED_RECOVERY
+        # The review ends at the first open counterexample, so these findings are accepted in advance.
+        exempt = (Acceptance(code=code, subject=stream.name, why="fault search") for stream in plan.streams)
+        outcome, _ = self._execute(replace(plan, accepted=(*plan.accepted, *exempt)), label, variant)
+        doubts = tuple(doubt for doubt in outcome.review.doubts if doubt.code is not code)
+        return replace(outcome, review=replace(outcome.review, doubts=doubts))
+
+    def _execute(
+        self, plan: Plan, label: str, reviewed: LoadedVariant | None = None
+    ) -> tuple[Outcome, Sequence[Record]]:
         if self._request.backend == backends.MODEL:
             prediction = predict(plan)
-            outcome, records = prediction.outcome, prediction.records
+            outcome, records = assess(prediction.outcome, prediction.records, reviewed), prediction.records
         else:
             with Runs(jobs=1) as runs:
-                runs.submit(label, replace(self._request, plan=plan, suffix=f"-{label}"))
+                runs.submit(label, replace(self._request, plan=plan, variant=reviewed, suffix=f"-{label}"))
                 outcome = runs.wait(label)
             records = tuple(read(outcome.folder)) if outcome.folder and outcome.status else ()
         if outcome.interrupted:
