@@ -34,6 +34,7 @@ class HarmKind(StrEnum):
     """The kinds of harm. The values are parameters of ``accept`` entries."""
 
     LOSS = "loss"
+    UNICAST_LOSS = "unicast-loss"
     SPLIT_BRAIN = "split-brain"
     FENCING = "fencing"
     NO_QUORUM = "no-quorum"

@@ -1,7 +1,7 @@
 """Require that the expectations of a passing run state every harm that remains after the timers.
 
 The rule needs no list of errors: whatever a variant leaves unchecked, the continued run shows whether its
-multicast and its clusters work. Three cases are exempt:
+streams and its clusters work. Three cases are exempt:
 
 - The timeline stops the host, while other nodes of its cluster keep running.
 - The timeline unplugs the host. This does not excuse a split brain or fencing.
@@ -47,6 +47,7 @@ _GAP = re.compile(b"\0{3,}")
 _MIN_GAP_S = 3.0
 _WORDING = {
     HarmKind.LOSS: ("{traffic} does not reach {nodes}", '"deliver", "stops" or "reports"'),
+    HarmKind.UNICAST_LOSS: ("the unicast of {traffic} does not reach {nodes}", '"deliver" and "by: unicast"'),
     HarmKind.SPLIT_BRAIN: ("separate rings of {traffic} have quorum", '"ring"'),
     HarmKind.FENCING: ("{traffic} may fence {nodes}", '"fenced"'),
     HarmKind.NO_QUORUM: ("{traffic} has no working quorum on {nodes}", '"ring" or "quorate"'),
@@ -132,11 +133,16 @@ def _report(variant: LoadedVariant, harms: list[Harm], duration_s: float, until_
 
 
 def _find_losses(plan: Plan, observed: History) -> Iterator[Harm]:
-    """Yield the lasting losses of multicast in ``observed`` that the expectations of a plan do not state."""
+    """Yield the lasting losses in ``observed`` that the expectations of a plan do not state.
+
+    The unicast of a mesh is a separate harm only between hosts whose multicast arrives.
+    """
     settled_s = last_change_s(observed.plan)
-    for stream in observed.plan.streams:
-        if stream.cast is not Cast.MULTICAST or stream.stop_s + TOLERANCE_S < plan.duration_s:
+    broken_paths: set[tuple[str, str, str]] = set()
+    for stream in sorted(observed.plan.streams, key=lambda stream: stream.cast is Cast.UNICAST):
+        if stream.stop_s + TOLERANCE_S < plan.duration_s:
             continue
+        kind = HarmKind.UNICAST_LOSS if stream.cast is Cast.UNICAST else HarmKind.LOSS
         end_s = min(stream.stop_s, observed.plan.duration_s)
         for pair in member_pairs(observed, stream):
             gaps = find_gaps(pair)
@@ -146,9 +152,13 @@ def _find_losses(plan: Plan, observed: History) -> Iterator[Harm]:
                 onset = Onset(since_s=gaps[0][0])  # a short run in which nothing has arrived
             if onset is None or _is_absent(observed.plan, (pair.sender, pair.receiver)):
                 continue
+            path = stream.name, pair.sender, pair.receiver
+            if kind is HarmKind.UNICAST_LOSS and path in broken_paths:
+                continue
+            broken_paths.add(path)
             covering = [item for item in plan.expectations if covers(getattr(item, "subject", None), pair)]
             if not any(states_loss(item, pair.sender, pair.receiver, onset, settled_s) for item in covering):
-                yield Harm(kind=HarmKind.LOSS, traffic=stream.name, node=pair.receiver, onset=onset)
+                yield Harm(kind=kind, traffic=stream.name, node=pair.receiver, onset=onset)
 
 
 def _find_probe_losses(history: History) -> Iterator[Harm]:

@@ -106,6 +106,13 @@ def querying_bridge(**settings):
     return {"duration": "300s", "network": devices, "expect": [DELIVERS]}
 
 
+def filtered_mesh(rule, *expectations):
+    nodes = network()["nodes"] | rules(rule)["network"]["nodes"]
+    traffic = {"feed": {"mesh": "n", "group": "239.1.1.1", "interval": "1s"}}
+    return {"network": {**network(), "nodes": nodes}, "traffic": traffic, "expect": list(expectations)}
+
+
+DROPS_UNICAST = "-A INPUT -p udp ! -d 224.0.0.0/4 -j DROP"
 OTHER_STREAM = {
     "traffic": {"feed": None, "other": STREAM},
     "expect": [{**DELIVERS, "deliver": "other"}],
@@ -170,6 +177,7 @@ WITHHELD = {
         "traffic": {"ping": {"omping": "n", "count": 5}},
         "expect": [{"reports": "ping", "by": "unicast", "loss": {"at_most": "0%"}}],
     },
+    "lasting-harm feed/unicast-loss": filtered_mesh(DROPS_UNICAST, DELIVERS),
     "lasting-harm ha/dead-link": DEAD_LINK,
     "lasting-harm ha/no-device-vote": {
         "network": {**network(), "nodes": network()["nodes"] | rules("-P INPUT DROP")["network"]["nodes"]},
@@ -216,6 +224,8 @@ PASSED = {
         "network": network("juniper-ex"),
         "expect": [{"stops": "feed", "between": ["250s", "270s"]}],
     },
+    "the scenario states the loss of unicast": filtered_mesh(DROPS_UNICAST, {**LOSES, "by": "unicast"}),
+    "the stated loss of multicast covers the unicast": filtered_mesh(DROPS_ALL, LOSES),
     "the scenario states the dead link": {
         **DEAD_LINK,
         "expect": [{"cluster": "ha", "at": "10s", "links": "down"}],

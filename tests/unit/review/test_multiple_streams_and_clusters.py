@@ -82,7 +82,7 @@ CASES = {
             "traffic": {"feed": {"mesh": "all", "group": "239.1.1.1"}},
             "expect": [DELIVERS],
         },
-        [],
+        [("lasting-harm", "feed")],
     ),
 }
 
