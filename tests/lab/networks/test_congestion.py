@@ -81,6 +81,22 @@ def test_stream_with_priority_does_not_compete_for_the_full_queue(run):
 
 
 @pytest.mark.usefixtures("kernel")
+@pytest.mark.parametrize("protocol", ["tcp", "udp"])
+@pytest.mark.parametrize(
+    ("steps", "keys"), [("", []), ("{at: 0s, partition: {between: [n2, n3]}}", ["traffic.backup"])]
+)
+def test_bulk_flow_that_delivers_nothing_withholds_the_pass(run, protocol, steps, keys):
+    traffic = (
+        f"feed: {{group: 239.1.1.1, {FEED}}}, "
+        f"backup: {{bulk: {protocol}, from: n3, to: n2, start: 0.5s, rate: 1Mbit/s}}"
+    )
+    expect = "{deliver: feed, result: all}"
+    outcome, _ = run("virtual", steps, expect, end_s=1.5, impair="rate: 1Gbit/s", traffic=traffic)
+    assert outcome.status is Status.PASSED
+    assert [item.parameter("key") for item in outcome.counterexamples] == keys
+
+
+@pytest.mark.usefixtures("kernel")
 def test_tcp_flow_resumes_after_crashes_and_pauses(run):
     steps = (
         "{at: 2s, crash: n2}, {at: 3s, boot: n2}, {at: 6s, pause: n3}, {at: 9s, resume: n3}, "

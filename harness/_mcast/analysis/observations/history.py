@@ -28,6 +28,7 @@ from .model import (
     Arrived,
     Ended,
     HostDisturbance,
+    IdleBulkFlow,
     Igmp,
     Membership,
     Mode,
@@ -101,6 +102,7 @@ class History:
         """The changes of each reassembly memory, keyed by host and IP version."""
         self.boot_errors: list[BootError] = []
         self.userspace_routers: list[str] = []
+        self.idle_bulk_flows: list[str] = []
         self.host_checks: dict[tuple[int | str, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed like ``Passage.key``."""
         self.strays = 0
@@ -156,6 +158,8 @@ class History:
                     self.port_states.append(record)
                 case QueueLoad():
                     self.queue_loads.append(record)
+                case IdleBulkFlow():
+                    self.idle_bulk_flows.append(record.name)
                 case ReassemblyState():
                     self.reassembly.setdefault((record.host, record.version), []).append(record)
                 case ConnectionsProbed() | NeighbourFault():

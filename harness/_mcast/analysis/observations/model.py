@@ -501,6 +501,14 @@ class QueueLoad:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class IdleBulkFlow:
+    """A record that the bulk flow ``name`` has ended without delivering any data."""
+
+    at_s: float
+    name: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ReassemblyState:
     """A host's reassembly memory for an IP version has become ``full``, or has room again."""
 
@@ -546,6 +554,7 @@ Record = (
     | BootRecord
     | PortState
     | QueueLoad
+    | IdleBulkFlow
     | ReassemblyState
     | ConnectionsProbed
     | NeighbourFault

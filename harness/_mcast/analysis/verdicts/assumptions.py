@@ -38,6 +38,7 @@ from _mcast.plan.types.model import (
     Subject,
 )
 from _mcast.plan.types.tools import PlanTool
+from _mcast.verdict.counterexamples import as_counterexample
 from ..observations.history import History
 from ..observations.model import ClusterLost
 from ..observations.program_groups import groups_of_programs
@@ -90,6 +91,7 @@ class Selector:
             tool = _tool_of(self._plan, verdict.expectation)
             found += tuple(static_route_assumptions(self._history, verdict.expectation, tool))
             found += tuple(neighbour_expiry_assumptions(self._history, verdict.expectation))
+            found += tuple(self._idle_bulk_flows())
         return replace(verdict, assumptions=found)
 
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
@@ -160,6 +162,17 @@ class Selector:
             yield AssumptionCode.BOOT_ERROR.assumption(
                 file=str(self._plan.file), reason=error.describe(), node=error.host, subject=error.unit
             )
+
+    def _idle_bulk_flows(self) -> Iterator[Assumption]:
+        """Yield a counterexample for each bulk flow that may not have loaded its path."""
+        for name in self._history.idle_bulk_flows:
+            reason = (
+                f"the bulk flow {name} delivered no data, so the run may not have tested any congestion; "
+                "check the firewalls and links on its path"
+            )
+            code = AssumptionCode.SCENARIO_WARNING
+            finding = code.assumption(file=str(self._plan.file), reason=reason, key=f"traffic.{name}")
+            yield as_counterexample(finding)
 
     def _incomplete_signals(self, until_s: float) -> Iterator[Assumption]:
         """Yield an assumption for each killed or paused program whose daemons may have kept running."""

@@ -11,7 +11,7 @@ import struct
 from contextlib import suppress
 from random import Random
 
-from _mcast.analysis.observations.model import Remark
+from _mcast.analysis.observations.model import IdleBulkFlow, Remark
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.rate_queue import BulkFrames
 from _mcast.net.sockets.loop import Loop
@@ -165,6 +165,8 @@ class BulkFlow:
         rate = float(f"{self._received_bytes * 8 / (flow.stop_s - flow.start_s):.3g}")
         result = f"an average of {format_bandwidth(rate)}" if rate else "no data"
         emit(Remark(at_s=flow.stop_s, text=f"{flow.name} ({flow.description}) delivered {result}"))
+        if not rate:
+            emit(IdleBulkFlow(at_s=flow.stop_s, name=flow.name))
 
     def close(self) -> None:
         """Stop sending, and close all sockets."""
