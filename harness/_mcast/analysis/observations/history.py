@@ -35,6 +35,7 @@ from .model import (
     NodeBooted,
     NodeReset,
     Phase,
+    PimSeen,
     PortState,
     Queried,
     QueueLoad,
@@ -103,6 +104,7 @@ class History:
         self.boot_errors: list[BootError] = []
         self.userspace_routers: list[str] = []
         self.idle_bulk_flows: list[str] = []
+        self.pim_hellos: list[PimSeen] = []
         self.host_checks: dict[tuple[int | str, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed like ``Passage.key``."""
         self.strays = 0
@@ -139,6 +141,8 @@ class History:
                     self.queries.setdefault(record.host, []).append(record)
                 case TableUpdate() | Mode() | Igmp():
                     switch_events.append(record)
+                case PimSeen():
+                    self.pim_hellos.append(record)
                 case Membership():
                     members.append(record)
                 case StepExecuted():

@@ -137,6 +137,15 @@ class Igmp:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class PimSeen:
+    """The first PIM hello from ``source`` at an emulated switch of a lab, even if the switch ignores it."""
+
+    at_s: float
+    switch: str
+    source: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Queried:
     """A query received on a host's interface. ``group`` is empty for a general query.
 
@@ -541,6 +550,7 @@ Record = (
     | Repeated
     | Membership
     | Igmp
+    | PimSeen
     | Queried
     | TableUpdate
     | Mode

@@ -16,6 +16,7 @@ import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
+from ipaddress import ip_address
 
 from _mcast.analysis.observations.history import History
 from _mcast.net.protocols.dialect import Dialect, is_link_local_group, never_pruned, source_specific
@@ -95,10 +96,25 @@ class Domain:
 
     def depends_on(self, name: str, setting: str) -> bool:
         """Return whether changing a profile setting on the named switch could change the verdict."""
+        if setting == "learn_router_from_pim" and self._has_hello_of_program(name):
+            return True
         switch = self.switches.get(name)
         if switch is None or self._evaluated.isolated_s < self._evaluated.from_s:
             return False
         return any(self._uses(version, setting) for version in self._versions_of(switch))
+
+    def _has_hello_of_program(self, switch: str) -> bool:
+        """Return whether a switch has received a program's PIM hello. A test can read the router ports."""
+        if not self._history.programs.executions:
+            return False
+        routers = map(self._plan.host, following_interfaces(self._plan.routes))
+        planned = {querier.config.address for router in routers for querier in router.querier.values()}
+        for hello in self._history.pim_hellos:
+            source = ip_address(hello.source)
+            is_received = hello.switch == switch and hello.at_s <= self._evaluated.until_s
+            if is_received and self.dialect.matches_family(source) and source not in planned:
+                return True
+        return False
 
     def _versions_of(self, switch: _Switch) -> Iterator[_Switch]:
         """Yield a switch once for each configuration that a ``configure`` step gives it.

@@ -10,8 +10,10 @@ in real time, with their timers scaled by the lab's speed.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from contextlib import suppress
 from functools import partial
 
+from _mcast.analysis.observations.model import PimSeen
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.snooping_driver import SnoopingDriver
 from _mcast.net.protocols.dialect import Dialect, is_report_or_leave
@@ -20,6 +22,8 @@ from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.net.sockets.bpf import CONTROL_FRAMES
 from _mcast.net.sockets.loop import Alarm, Loop
 from _mcast.net.sockets.packet import Tap
+from _mcast.net.wire import pim
+from _mcast.net.wire.malformed import Malformed
 from _mcast.plan.types.model import PlanSwitch
 from ..linux.namespaces import inside
 from ..recording.clock import Clock
@@ -36,7 +40,8 @@ class EmulatedSwitch(SnoopingDriver):
         self._lab_journal = LabJournal(switch.name, clock, emit)
         super().__init__(switch, self._lab_journal, Alarm(loop, self._wake), speed=clock.speed)
         self._ports = frozenset(port.name for port in switch.ports)
-        self._loop = loop
+        self._loop, self._clock, self._emit = loop, clock, emit
+        self._pim_sources: set[str] = set()
         self._flush_macs = partial(flush_switch_ports, namespace, switch.ports)
         self._data_plane = DataPlane(namespace)
         self._members: dict[Entry, SourceFilter | None] = {}
@@ -92,7 +97,16 @@ class EmulatedSwitch(SnoopingDriver):
             at_s = self._not_before_latest(frame.at_s)
             sends += self._tick(at_s)
             sends += self._receive(frame.port, frame.data, at_s)
+            if pim.carries_pim(frame.data):
+                self._record_hello(frame.data, at_s)
         self._finish(sends)
+
+    def _record_hello(self, frame: bytes, at_s: float) -> None:
+        with suppress(Malformed):
+            hello = pim.parse_hello(frame)
+            if hello is not None and (source := str(hello.source)) not in self._pim_sources:
+                self._pim_sources.add(source)
+                self._emit(PimSeen(at_s=self._clock.scenario(at_s), switch=self.name, source=source))
 
     def _before_change(self, dialect: Dialect, change: TableChange | None) -> None:
         if change is None:
