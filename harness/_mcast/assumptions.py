@@ -69,7 +69,7 @@ class AssumptionCode(StrEnum):
     SCENARIO_WARNING = "scenario-warning", AssumptionKind.WARNING
     """The scenario ``key`` has no effect, or is probably unintended."""
     UNEVALUATED_CONTROL = "unevaluated-control", AssumptionKind.WARNING
-    """It is unknown whether the ``fault`` would violate the expectations of the fix. Run the fix in a lab."""
+    """It is unknown whether the ``fault`` would violate the expectations of the fix."""
     UNPROVED_FIX = "unproved-fix", AssumptionKind.WARNING
     """The ``fix`` has no fault to which its change can be applied. Add the key ``fixes``."""
     REMAINING_SYMPTOM = "remaining-symptom", AssumptionKind.WARNING

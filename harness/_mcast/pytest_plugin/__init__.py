@@ -397,9 +397,9 @@ def _prepare_first_lab(item: pytest.Item) -> None:
 
     is_skipped = item.get_closest_marker("skip") is not None
     with nullcontext() if is_skipped else booting_for_test(first_backend(item)), long_lived_objects():
-        from .lab_fixture import open_labs_of  # noqa: PLC0415
+        from . import lab_fixture, open_labs  # noqa: F401, PLC0415  the fixture is needed next
 
-    open_labs_of(item.config)
+    open_labs.open_labs_of(item.config)
 
 
 def _open_own_lab(item: pytest.Item, opener: Opener, given: dict[str, Any]) -> AbstractContextManager[Lab]:

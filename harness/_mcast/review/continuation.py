@@ -22,7 +22,7 @@ from _mcast.scenario.loader import LoadedVariant
 MARGIN_S = 60.0
 """The time for which the run continues after the timers. It allows for delayed reports and a visible loss."""
 MIN_PERIOD_S = 1.0
-"""The shortest send interval in the continued run. A higher rate would only cost CPU time."""
+"""The shortest send interval in the continued run. A higher rate or bursts would only cost CPU time."""
 
 
 class Continuation:
@@ -62,7 +62,9 @@ class Continuation:
             longer = build(with_duration(self._variant, self.until_s))
         except ScenarioError:
             return None
-        streams = tuple(replace(item, period_s=max(item.period_s, MIN_PERIOD_S)) for item in longer.streams)
+        streams = tuple(
+            replace(item, period_s=max(item.period_s, MIN_PERIOD_S), burst=1) for item in longer.streams
+        )
         return replace(longer, seed=self._own_plan.seed, streams=streams)
 
     @cached_property
