@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from _mcast.errors import ExitCode
+from support import REPOSITORY
 from support.properties.answers import mcast
 from support.sites.editing import Files, replace_descriptions
 from support.sites.layouts import LAYOUTS
@@ -88,3 +89,15 @@ def test_site_with_too_few_suitable_ports_is_not_called_healthy(tmp_path, remove
     output = mcast("check-change", site.folder, new.folder, "--require-healthy", "--no-lab", "--jobs=1")
 
     assert output.exit_code == exit_code
+
+
+@pytest.mark.parametrize(
+    ("port", "exit_code"), [("1/0/12", ExitCode.UNVERIFIED), ("1/0/44", ExitCode.PASSED)]
+)
+def test_ignored_access_list_withholds_the_pass_only_on_a_port_in_use(tmp_path, port, exit_code):
+    site = Files(shutil.copytree(REPOSITORY / "examples/support-case", tmp_path / "site"))
+    site.substitute("sw2.cfg", " ip access-group EDGE-IN in\n", "")
+    site.substitute("sw2.cfg", f"(interface GigabitEthernet{port}\n)", r"\1 ip access-group EDGE-IN in\n")
+    site.substitute("sw2.cfg", " 10 deny udp", " 5 permit tcp any any established\n 10 deny udp")
+
+    assert predict(import_site(site))[0] == exit_code

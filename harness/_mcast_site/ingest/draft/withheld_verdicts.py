@@ -9,8 +9,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from _mcast.assumptions import Assumption, AssumptionCode
+from ..configs.base.notes import NoteCode
 from ..configs.read import Configuration
+from ..outputs.base.text import Line
 from .model import Draft
+
+_IGNORED_ACCESS_LIST = frozenset({NoteCode.UNSUPPORTED_ENTRY, NoteCode.NO_ACCEPTING_TERM})
 
 
 def mark_withheld_verdicts(draft: Draft, files: Sequence[Configuration]) -> Draft:
@@ -33,4 +37,15 @@ def _withheld_verdict(assumption: Assumption, draft: Draft, files: Sequence[Conf
         case AssumptionCode.NODE_FAULT:
             # The scenario has the addresses of the cluster configuration, and not those of the host's file.
             return "pass" if any(file.coverage.source == assumption.file for file in files) else ""
+        case AssumptionCode.SWITCH_SETTING:
+            # The scenario lacks the whole access list, so it forwards packets that the real port may drop.
+            return "pass" if _note_code(assumption, files) in _IGNORED_ACCESS_LIST else ""
     return ""
+
+
+def _note_code(assumption: Assumption, files: Sequence[Configuration]) -> NoteCode | None:
+    """Return the code of the parser's note on the line that an assumption cites."""
+    for file in files:
+        if file.coverage.source == assumption.file:
+            return file.coverage.note_code(Line(number=assumption.line, text=""))
+    return None

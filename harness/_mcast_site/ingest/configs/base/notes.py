@@ -11,6 +11,7 @@ class NoteCode(Enum):
 
     UNDEFINED = "{} is not defined in the input"
     NO_ACCEPTING_TERM = "the filter {} has no term that accepts packets"
+    UNSUPPORTED_ENTRY = "this access list is ignored because line {} is not supported"
     MISSPELT_KEY = "{} is probably misspelt, and netplan rejects unknown keys"
     DIVERTING_ROUTE = "this route can divert cluster traffic, and routes are not modelled"
     MISSING_PREFIX = "an address without a prefix length is rejected or gets a default length"

@@ -12,7 +12,7 @@ from _mcast.assumptions import AssumptionTopic
 from _mcast_site.model.access_lists import denied_groups
 from _mcast_site.model.devices import AclEntry, Device, Port, RoutedInterface, StormLimit, VlanFilter
 from ..base.line_rules import Impact
-from ..base.notes import CodedNote, Note, NoteCode
+from ..base.notes import CodedNote, NoteCode
 from ..base.transcribed import PortFeature
 from .acl_entries import AccessList, most_permissive, with_final_action
 from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
@@ -233,9 +233,7 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
                 and lists[name].unsupported
                 and index.coverage.impact(setting.line) is Impact.UNMODELLED
             ):
-                reason: Note = (
-                    f"access list {name} is ignored because line {lists[name].unsupported} is not supported"
-                )
+                reason = CodedNote(NoteCode.UNSUPPORTED_ENTRY, str(lists[name].unsupported))
                 if lists[name].only_discards:
                     reason = CodedNote(NoteCode.NO_ACCEPTING_TERM, name)
                 index.coverage.mark_not_understood(setting.line, reason)
