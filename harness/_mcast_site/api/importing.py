@@ -13,8 +13,10 @@ from _mcast.errors import ArgumentError, ScenarioError
 from _mcast.scenario.loader import LoadedVariant, examine
 from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
 from ..ingest.bundles import InputFileError
+from ..ingest.cluster_inputs.config_copies import choose_cluster
 from ..ingest.draft.measured_profiles import assign_profiles, split_option
 from ..ingest.draft.model import Draft
+from ..ingest.draft.omitted_links import with_omitted_links
 from ..ingest.draft.progress import named_switches
 from ..ingest.draft.reimport.updates import has_multihomed_node, read_node_vlans, read_used_ports, vlans_in
 from ..ingest.draft.text import scenario_text
@@ -88,7 +90,8 @@ def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDra
     For a re-import, ``before`` is the existing scenario's text. Raises HarnessError.
     """
     valid = valid_draft(draft_network(site, site.options.vlan, before), site.devices)
-    valid = replace(valid, draft=mark_withheld_verdicts(valid.draft, site.devices))
+    drafted = with_omitted_links(valid.draft, choose_cluster(site.files))
+    valid = replace(valid, draft=mark_withheld_verdicts(drafted, site.devices))
     existing = _load_existing(before, folder)
     if existing is None:
         return with_profiles(valid, site.measured, folder)

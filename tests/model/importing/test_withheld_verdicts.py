@@ -101,3 +101,46 @@ def test_ignored_access_list_withholds_the_pass_only_on_a_port_in_use(tmp_path, 
     site.substitute("sw2.cfg", " 10 deny udp", " 5 permit tcp any any established\n 10 deny udp")
 
     assert predict(import_site(site))[0] == exit_code
+
+
+@pytest.mark.parametrize(
+    ("port", "setting", "exit_code"),
+    [
+        ("1/0/12", "unicast level 0.00", ExitCode.UNVERIFIED),
+        ("1/0/12", "broadcast level pps 0 0", ExitCode.UNVERIFIED),
+        ("1/0/12", "unicast level 0.50", ExitCode.PASSED),
+        ("1/0/12", "broadcast level 10.00 0.00", ExitCode.PASSED),
+        ("1/0/44", "unicast level 0.00", ExitCode.PASSED),
+    ],
+)
+def test_storm_control_withholds_the_pass_only_with_level_zero_on_a_port_in_use(
+    tmp_path, port, setting, exit_code
+):
+    site = Files(shutil.copytree(REPOSITORY / "examples/support-case", tmp_path / "site"))
+    site.substitute("sw2.cfg", " ip access-group EDGE-IN in\n", "")
+    site.substitute("sw2.cfg", f"(interface GigabitEthernet{port}\n)", rf"\1 storm-control {setting}\n")
+
+    assert predict(import_site(site))[0] == exit_code
+
+
+@pytest.mark.parametrize(
+    ("address", "setting", "exit_code"),
+    [
+        ("fd00::", "link_mode: passive", ExitCode.PASSED),
+        ("fd00::", "link_mode: active", ExitCode.PASSED),
+        ("fd00::", "link_mode: rr", ExitCode.UNVERIFIED),
+        ("fd00::", "interface {\nlinknumber: 1\nknet_link_priority: 5\n}", ExitCode.UNVERIFIED),
+        ("ring-", "interface {\nlinknumber: 1\nknet_link_priority: 5\n}", ExitCode.UNVERIFIED),
+    ],
+)
+def test_omitted_link_is_listed_and_withholds_the_pass_if_corosync_depends_on_it(
+    tmp_path, address, setting, exit_code
+):
+    site = Files(shutil.copytree(REPOSITORY / "examples/support-case", tmp_path / "site"))
+    site.substitute("sw2.cfg", " ip access-group EDGE-IN in\n", "")
+    site.substitute("corosync.conf", r"ring0_addr: .*\.(\d+)$", rf"\g<0>\nring1_addr: {address}\1")
+    site.substitute("corosync.conf", "ip_version: ipv4", setting)
+    files = import_site(site)
+
+    assert "code: cluster-setting" in files.read("a.scenario.yaml")
+    assert predict(files)[0] == exit_code

@@ -9,7 +9,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from _mcast.assumptions import Assumption, AssumptionCode
+from ..configs.base.classify import rule_for
 from ..configs.base.notes import NoteCode
+from ..configs.base.setting_effects.filters import ZERO_STORM_LEVEL
 from ..configs.read import Configuration
 from ..outputs.base.text import Line
 from .model import Draft
@@ -38,14 +40,15 @@ def _withheld_verdict(assumption: Assumption, draft: Draft, files: Sequence[Conf
             # The scenario has the addresses of the cluster configuration, and not those of the host's file.
             return "pass" if any(file.coverage.source == assumption.file for file in files) else ""
         case AssumptionCode.SWITCH_SETTING:
-            # The scenario lacks the whole access list, so it forwards packets that the real port may drop.
-            return "pass" if _note_code(assumption, files) in _IGNORED_ACCESS_LIST else ""
+            return "pass" if _may_block_port(assumption, files) else ""
     return ""
 
 
-def _note_code(assumption: Assumption, files: Sequence[Configuration]) -> NoteCode | None:
-    """Return the code of the parser's note on the line that an assumption cites."""
+def _may_block_port(assumption: Assumption, files: Sequence[Configuration]) -> bool:
+    """Return whether an assumption cites an ignored access list, or a storm control level of zero."""
+    line = Line(number=assumption.line, text="")
     for file in files:
         if file.coverage.source == assumption.file:
-            return file.coverage.note_code(Line(number=assumption.line, text=""))
-    return None
+            rules = map(rule_for, file.coverage.clauses(line))
+            return file.coverage.note_code(line) in _IGNORED_ACCESS_LIST or ZERO_STORM_LEVEL in rules
+    return False

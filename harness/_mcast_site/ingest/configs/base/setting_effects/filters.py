@@ -16,6 +16,13 @@ SOURCE_VALIDATION = unmodelled(
     selector=TrafficSelector.SENDER,
 )
 """These features accept only the addresses that DHCP snooping has learned."""
+ZERO_STORM_LEVEL = unmodelled(
+    Effect.RESTRICTS,
+    "a storm control level of 0, which can block all broadcast or unicast traffic,",
+    r"(?:storm-control (?:broadcast|unicast|all)|broadcast-suppression|rate-limit (?:bcast|broadcast))"
+    r" (?:\D+ )?0+(?:\.0+)?(?![.\d])",
+)
+"""ARP needs broadcast. A Catalyst then blocks all unicast, whereas Dell limits only unknown unicast."""
 PORT_AUTHENTICATION = unmodelled(
     Effect.LIMITS,
     "port authentication",
@@ -122,6 +129,7 @@ FILTERS = (
         topic=_CONTROL,
         selector=TrafficSelector.MULTICAST,
     ),
+    ZERO_STORM_LEVEL,
     setting(
         Effect.RESTRICTS,
         _STORM_CONTROL,
