@@ -14,6 +14,7 @@ import shutil
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
+from itertools import count
 from pathlib import Path, PurePosixPath
 
 from .errors import ExitCode, HostError, write_error
@@ -145,6 +146,20 @@ def write_output(
         raise
     except OSError as error:
         raise write_error(path, error, option=f"{option} FILE" if option else "") from error
+
+
+def write_backup(path: Path) -> Path:
+    """Copy a file to a new, numbered name, and return that name. Raises HostError.
+
+    The copy is hidden, so that a shell pattern does not pass it to the next command as an input.
+    """
+    names = (path.with_name(f".{path.name}.~{number}~") for number in count(1))
+    backup = next(name for name in names if not os.path.lexists(name))
+    try:
+        shutil.copy2(path, backup)
+    except OSError as error:
+        raise write_error(backup, error, option="") from error
+    return backup
 
 
 @contextmanager

@@ -15,7 +15,7 @@ from _mcast.cli.shared import common
 from _mcast.cli.shared.bundled import InputPath
 from _mcast.errors import ExitCode, Problem, ScenarioError
 from _mcast.files import is_stream
-from _mcast.output import OutputKind, check_output, is_same_file, write_output
+from _mcast.output import OutputKind, check_output, is_same_file, write_backup, write_output
 from _mcast.scenario import source
 from _mcast.scenario.file_names import SUFFIXES
 from _mcast.scenario.source.decoding import decode
@@ -256,6 +256,8 @@ def _reimport(found: Site, drafted: Draft, before: str, output: Path) -> tuple[s
         )
         raise _unchanged_error(output, reason, problems)
     notes = list(update.changes)
+    if update.replaces_edits:
+        notes.append(f"saved the previous version of the scenario as {write_backup(output)}")
     if lines := list(missing_entries(before, without_existing_links(drafted, update.text))):
         notes += [f"the following entries are new; add them to {output} manually:", *lines]
     for difference in update.differences:

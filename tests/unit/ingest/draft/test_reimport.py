@@ -163,6 +163,20 @@ def test_configuration_wins_if_both_have_changed(capsys):
     assert differences() == set()
 
 
+def test_scenario_is_backed_up_whenever_an_edited_value_is_replaced():
+    interval = QUERIER + "ip igmp snooping querier query-interval {}\n"
+    run_import(SW1 + interval.format(20))
+    run_import(SW1 + interval.format(30))
+    edited = []
+    for seconds in (30, 50):
+        edit(f"{seconds}s", "41s")
+        edited.append(SCENARIO.read_text())
+        run_import(SW1 + interval.format(seconds + 20))
+
+    assert [path.read_text() for path in sorted(Path().glob(".*"))] == edited
+    assert execute(["import", ".", "-o", str(SCENARIO)]) == 0
+
+
 @pytest.mark.parametrize("querier", ["on", "{query_interval: 20s}"])
 def test_imported_querier_is_removed_with_its_configuration_line(querier):
     run_import(SW1 + QUERIER)

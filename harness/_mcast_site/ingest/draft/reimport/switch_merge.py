@@ -75,12 +75,13 @@ class MergedSwitch:
     """The settings of a switch after a re-import, with a note for each value that was changed or kept.
 
     ``conflicts`` maps the key path of each manual edit that contradicts the configuration to a description of
-    the conflict.
+    the conflict. ``replaces_edits`` is true if the configuration replaces a value that may be the user's.
     """
 
     settings: Data
     notes: tuple[str, ...]
     conflicts: Mapping[str, str]
+    replaces_edits: bool
 
 
 def record_group(switch: str) -> str:
@@ -106,7 +107,12 @@ def merge_switch(name: str, written: Data, imported: Data, previous: Set[str] | 
     """
     merge = _Merge(name, str(imported.get("profile")), previous)
     settings = merge.children((), written, imported)
-    return MergedSwitch(settings=settings, notes=tuple(merge.notes), conflicts=merge.conflicts)
+    return MergedSwitch(
+        settings=settings,
+        notes=tuple(merge.notes),
+        conflicts=merge.conflicts,
+        replaces_edits=merge.replaces_edits,
+    )
 
 
 class _Merge:
@@ -116,6 +122,7 @@ class _Merge:
         self._switch, self._profile, self._previous = switch, profile, previous
         self.notes: list[str] = []
         self.conflicts: dict[str, str] = {}
+        self.replaces_edits = False
 
     def children(self, path: _Path, old: Data, new: Data) -> dict[str, Any]:
         merged: dict[str, Any] = {}
@@ -158,6 +165,7 @@ class _Merge:
         if self._was_imported(path, new):
             self._keep(path, old, new)
             return old
+        self.replaces_edits |= old is not None and not self._was_imported(path, old)
         self.notes.append(f"{self._switch}.{'.'.join(path)}: {self._describe(path, old, new)}")
         return new
 

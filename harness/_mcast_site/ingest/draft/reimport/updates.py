@@ -46,12 +46,14 @@ _UNNAMED = Path("scenario")
 class ScenarioUpdate:
     """The result of re-importing configurations into an existing scenario file.
 
-    ``changes`` describes the switch settings that were changed or kept.
+    ``changes`` describes the switch settings that were changed or kept. ``replaces_edits`` is true if
+    ``text`` lacks a value or an assumption that the user may have written.
     """
 
     text: str
     changes: tuple[str, ...]
     differences: tuple[Assumption, ...]
+    replaces_edits: bool
 
 
 def merge_draft(
@@ -80,7 +82,7 @@ def merge_draft(
     blocks: dict[KeyPath, Sequence[str]] = {}
     had = items(scenario.get("assumptions"))
     compared = compare.differences(scenario, draft, with_rules) | rewired.conflicts
-    changes = rewired.notes
+    changes, replaces_edits = rewired.notes, False
     imported: list[DraftSwitch] = []
     for switch in draft.switches:
         if switch.is_read or (switch.name not in old and _is_needed(switch, draft, old)):
@@ -91,6 +93,7 @@ def merge_draft(
                 merged = merge_switch(switch.name, mapping(old[switch.name]), fitted.settings, previous)
                 switches[switch.name] = merged.settings
                 changes += merged.notes
+                replaces_edits |= merged.replaces_edits
                 compared |= _compared_settings(switch.name, merged.conflicts, had)
             else:
                 switches[switch.name] = {**fitted.settings, **({"bond": fitted.bond} if fitted.bond else {})}
@@ -114,8 +117,7 @@ def merge_draft(
     text = edited(text, wanted, blocks)
     if had and not entries:
         text = text.replace(ASSUMPTIONS_HEADING.partition("  ")[2] + "\n", "")
-    if not record:
-        changes += _removed_assumptions(had, entries)
+    removals = [] if record else list(_removed_assumptions(had, entries))
     if record or normalized(wanted) != normalized(original):  # an up-to-date file gets no record
         text = with_record(text, new_record | _switch_record(imported) | {RECORD_GROUP: wiring})
     if normalized(_scenario(text)) != normalized(wanted):
@@ -124,8 +126,9 @@ def merge_draft(
         )
     return ScenarioUpdate(
         text=text.replace("\n", "\r\n") if "\r\n" in before else text,
-        changes=tuple(changes),
+        changes=(*changes, *removals),
         differences=tuple(item for item in differences if item.as_data() in entries),
+        replaces_edits=replaces_edits or bool(removals),
     )
 
 
