@@ -77,6 +77,19 @@ class GuestPaths:
                 reaches[host.name] = reach
         return reaches
 
+    def has_uplink(self, node: str, bridge: str, vlan: int | None) -> bool:
+        """Return whether the frames of a guest reach a port that accepts them, or an unknown port."""
+        switching = self.state.switching
+        for attachment in self.state.hosts[node].tracer.from_guest(bridge, (vlan,) if vlan else ()):
+            card = Card(node, attachment.port)
+            if card in switching.dark or card in switching.outage.cards:
+                continue
+            # Only the cards that carry an address are in ``port_of``.
+            ports = [switching.port_of[card]] if card in switching.port_of else self._ports.get(card)
+            if ports is None or any(port.segment(next(iter(attachment.tags), None)) for port in ports):
+                return True
+        return False
+
     def has_exit(self, segments: Collection[Segment]) -> bool:
         """Return whether a broadcast domain contains a switch address or a port to an unknown device."""
         switching = self.state.switching
@@ -110,7 +123,7 @@ class GuestVlans:
     """Compares the VLANs of the nodes' bridges. The subnets cover those in which a host has an address."""
 
     def __init__(self, old: SiteState, new: SiteState) -> None:
-        vlans = (_mentioned_vlans(old) | _mentioned_vlans(new)) - new.setting.vlans - {DEFAULT_VLAN}
+        vlans = (mentioned_vlans(old) | mentioned_vlans(new)) - new.setting.vlans - {DEFAULT_VLAN}
         self._old, self._new = GuestPaths(old, vlans), GuestPaths(new, vlans)
         self._vlans = vlans
         self._changed = [vlan for vlan in sorted(vlans) if self._old.by_node(vlan) != self._new.by_node(vlan)]
@@ -249,7 +262,7 @@ def _listed_vlans(host: Host) -> set[int]:
     return vlans
 
 
-def _mentioned_vlans(state: SiteState) -> set[int]:
+def mentioned_vlans(state: SiteState) -> set[int]:
     """Return the VLANs that a switch declares, or that a node's bridge or port lists."""
     vlans: set[int] = set()
     for switch in state.switches.values():

@@ -236,6 +236,13 @@ def _port_changes_lag(before: SiteState, after: SiteState, card: Card) -> bool:
     return old.group(cable.port).name != new.group(cable.port).name
 
 
+def restarted_cards(before: SiteState, after: SiteState) -> Iterator[Card]:
+    """Yield the cards that their hosts restart, including those that carry only guests."""
+    for name, host in after.hosts.items():
+        cards = (Card(name, card) for card, interface in host.tracer.interfaces.items() if not interface.kind)
+        yield from (card for card in cards if _host_restarts_card(before, after, card))
+
+
 def _host_restarts_card(before: SiteState, after: SiteState, card: Card) -> bool:
     """Return whether a host's network tool restarts a card, or gives it another bond, bridge or MTU."""
     old, new = before.hosts.get(card.host), after.hosts.get(card.host)

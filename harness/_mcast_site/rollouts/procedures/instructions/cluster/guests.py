@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import chain
+from dataclasses import replace
 
 from _mcast.text import join_names
+from _mcast_site.changes.needs.end_state.guest_vlans import GuestPaths, mentioned_vlans
 from _mcast_site.changes.needs.state import SiteState, cluster_nodes
-from _mcast_site.changes.needs.switching import outer_tag
+from _mcast_site.changes.needs.switching import Outage
+from _mcast_site.model.vlan_ranges import format_vlans
 from _mcast_site.rollouts.procedures.ordering.steps import StepTransition
-from _mcast_site.rollouts.procedures.ordering.transients import list_phases
+from _mcast_site.rollouts.procedures.ordering.transients import list_phases, restarted_cards
 from ..files import quote
 from ..model import ONLY_WAITS, CommandBlock
 
@@ -72,33 +74,32 @@ def uplink_notes(transition: StepTransition, partial_states: Sequence[SiteState]
     if cut_off:
         yield f"This cuts off the guests on {join_names(cut_off)}, {_MIGRATE}"
     passing_states = [phase.state for phase in list_phases(transition)]
+    if cards := frozenset(restarted_cards(before, transition.after)):
+        passing_states.append(replace(transition.after, outage=Outage(cards=cards)))
     interrupted = [name for name in _bridges_losing_uplink(before, passing_states) if name not in cut_off]
     if interrupted:
         yield f"This temporarily disconnects the guests on {join_names(interrupted)}, {_MIGRATE}"
 
 
 def _bridges_losing_uplink(before: SiteState, later: Sequence[SiteState]) -> list[str]:
-    was_connected = _bridge_connections(before)
-    titles: dict[str, None] = {}
-    for state in later:
-        for (title, tag), is_connected in _bridge_connections(state).items():
-            if was_connected.get((title, tag)) and not is_connected:
-                titles[title] = None
-    return list(titles)
+    """Return the title of each bridge that loses its uplink, or only some of its tagged VLANs.
 
-
-def _bridge_connections(state: SiteState) -> dict[tuple[str, int | None], bool]:
-    """Return whether a switch port accepts the frames of each bridge, by the bridge's title and the VLAN tag.
-
-    The input does not show the VLANs of the guests, so the VLANs of the node's addresses stand in for them.
+    The input may lack the guests' files, so a guest can be in every VLAN that its bridge reaches.
     """
-    connections: dict[tuple[str, int | None], bool] = {}
-    for node, host in state.powered_hosts.items():
-        for path in chain.from_iterable(host.exits.values()):
-            tag = outer_tag(path)
-            is_connected = any(state.switching.port_vlans(node, path))
-            for layer in path.layers:
-                if layer in host.device.bridges:
-                    key = f"{layer} of {node}", tag
-                    connections[key] = is_connected or connections.get(key, False)
-    return connections
+    vlans = sorted(mentioned_vlans(before) | before.setting.vlans)
+    old, *others = (GuestPaths(state, vlans) for state in (before, *later))
+    titles = []
+    for node, host in before.powered_hosts.items():
+        powered = [paths for paths in others if node in paths.state.powered_hosts]
+        for bridge in host.device.bridges:
+            connected = [vlan for vlan in (None, *vlans) if old.has_uplink(node, bridge, vlan)]
+            lost: set[int | None] = set()
+            for paths in powered:
+                lost.update(vlan for vlan in connected if not paths.has_uplink(node, bridge, vlan))
+            if not lost:
+                continue
+            title = f"{bridge} of {node}"
+            if len(lost) < len(connected) and None not in lost:
+                title += f" in {format_vlans(sorted(filter(None, lost)))}"
+            titles.append(title)
+    return titles
