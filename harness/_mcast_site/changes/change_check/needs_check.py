@@ -87,12 +87,14 @@ class NeedOptions:
     """The user's additions to the needs, and the needs to leave out.
 
     With ``require_healthy``, the result also depends on the parts of the site that do not change.
+    ``lists_old_faults`` exempts the faults that OLD already has in the needs of the end state.
     ``scope`` selects the checks. ``order_check`` searches for a safe order, and the rehearsal provides it.
     """
 
     flows: Sequence[NamedFlow] = ()
     ignored: Sequence[str] = ()
     require_healthy: bool = False
+    lists_old_faults: bool = False
     scope: CheckScope = CheckScope.ALL
     order_check: OrderCheck | None = None
 
@@ -236,6 +238,7 @@ class NeedsCheck:
     def __init__(self, cablings: Cablings, source: str, options: NeedOptions) -> None:
         self.cablings, self._versions, self.source = cablings, cablings.versions, source
         self._order_check, self._requires_healthy = options.order_check, options.require_healthy
+        self._counts_old_faults = options.require_healthy and not options.lists_old_faults
         listed = with_listed_interfaces(self._versions.states, cablings.old_site)
         self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
         if CheckScope.ORDER in options.scope and (replaced := _replaced_nodes(self.old, self.new)):
@@ -262,7 +265,7 @@ class NeedsCheck:
     @cached_property
     def changes(self) -> list[NeedChange]:
         """The needs before and after the change, without the search for other cablings."""
-        return _need_changes(self.before, self.after)
+        return _need_changes(self.before, self.after, counts_old_faults=self._counts_old_faults)
 
     @cached_property
     def comparison(self) -> NeedsComparison:
@@ -321,7 +324,7 @@ class NeedsCheck:
         after, changes = self.after, self.changes
         if alternative is not None:
             before, after = Assessment(alternative.apply(self.old)), Assessment(alternative.apply(self.new))
-            changes = _need_changes(before, after)
+            changes = _need_changes(before, after, counts_old_faults=self._counts_old_faults)
         ranks: dict[Hashable, int] = {name: need.health.rank for name, need in after.needs.items()}
         return Evaluation(is_harmful=any(map(self._is_failure, changes)), ranks=ranks)
 
@@ -527,8 +530,8 @@ def _changes_mtu(old: SiteState, new: SiteState) -> bool:
     return False
 
 
-def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
-    old_end_state, new_end_state = end_state_needs(before, after)
+def _need_changes(before: Assessment, after: Assessment, *, counts_old_faults: bool) -> list[NeedChange]:
+    old_end_state, new_end_state = end_state_needs(before, after, counts_old_faults=counts_old_faults)
     old_needs, new_needs = before.needs | old_end_state, with_new_denials(before, after) | new_end_state
     names = [name for name in new_needs | old_needs if name not in after.state.setting.ignored]
     return [NeedChange(before=old_needs.get(name), after=new_needs.get(name)) for name in names]

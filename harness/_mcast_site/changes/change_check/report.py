@@ -542,7 +542,7 @@ class ChangeReport:
     def _passed_verdict(self) -> str:
         for need in self.needs:
             if need.is_faulty:
-                return _remaining_fault(need)
+                return _remaining_fault(need, requires_healthy=self.requires_healthy)
         if self.accepted_losses:
             return "PASSED: no host loses traffic, apart from the accepted losses"
         if self.result.boot is not None and self.result.boot.is_conclusive:
@@ -584,12 +584,12 @@ def _loss_options(selectors: Sequence[str]) -> str:
     return f"{options}, and so on" if len(selectors) > MAX_LISTED else options
 
 
-def _remaining_fault(need: NeedChange) -> str:
+def _remaining_fault(need: NeedChange, *, requires_healthy: bool) -> str:
     result = need.latest
     if need.is_worse:
         return f"PASSED: no node loses quorum, but {result.title} is {result.health}, as accepted"
     if need.missing_input:
         return f"PASSED: nothing gets worse, but {result.title} is unverified without {need.missing_input}"
     fault = f"{result.title} is still {result.health} ({result.reason})"
-    hint = "" if need.is_only_listed else "; --require-healthy makes this a failure"
+    hint = "" if requires_healthy else "; --require-healthy makes this a failure"
     return f"PASSED: nothing gets worse, but {fault}{hint}"

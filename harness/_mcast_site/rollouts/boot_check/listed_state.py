@@ -49,7 +49,7 @@ def with_listed_state(
     """Add the findings about the booted hosts. With ``overrules``, they replace those about rule files."""
     old = _booted_site(sites[0], measurement, BootStage.OLD)
     new = _booted_site(sites[1], measurement, BootStage.REBOOTED)
-    options = NeedOptions(require_healthy=True, scope=CheckScope.STATES)
+    options = NeedOptions(require_healthy=True, lists_old_faults=True, scope=CheckScope.STATES)
     listed = ChangeCheck(old, new, fencing=old.options.fencing, needs=options).run(Batch(), lambda *_: None)
     assert result.needs is not None
     assert listed.needs is not None

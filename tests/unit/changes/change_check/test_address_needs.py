@@ -189,10 +189,22 @@ def test_existing_fault_is_only_listed_and_hides_no_new_fault(breaks_another_nod
     if breaks_another_node:
         new.ports["pve2", "eno1"].allowed.remove(STORAGE)
 
-    report = check(old, new, accept_loss=["cat1:", "pve1:"], require_healthy=True)
+    report = check(old, new, accept_loss=["cat1:", "pve1:"])
 
     assert [need.latest.name for need in report.needs if need.is_faulty] == [STORAGE_SUBNET]
     assert report.status == ("failed" if breaks_another_node else "passed")
+
+
+@pytest.mark.parametrize(
+    ("is_repaired", "ignored", "status"),
+    [(False, [], "failed"), (False, [STORAGE_SUBNET], "passed"), (True, [], "passed")],
+)
+def test_existing_fault_fails_if_the_cluster_must_be_healthy(is_repaired, ignored, status):
+    old = healthy_site()
+    old.ports["pve3", "eno1"].allowed.remove(STORAGE)
+    new = healthy_site() if is_repaired else old
+
+    assert check(old, new, require_healthy=True, ignore_needs=ignored).status == status
 
 
 @pytest.mark.parametrize(("other_vlan", "status"), [(MANAGEMENT, "passed"), (STORAGE, "failed")])

@@ -18,6 +18,8 @@ from .guest_vlans import GUEST_VLANS, GuestVlans
 from .mlag_pairs import mlag_outcomes, tagging_outcomes
 from .subnets import Subnets
 
+_FAULTY = frozenset({Health.DEGRADED, Health.BROKEN})
+
 
 @dataclass(slots=True)
 class _Requirements:
@@ -28,7 +30,9 @@ class _Requirements:
     outcomes: dict[Pair, ConnectionOutcome] = field(default_factory=dict)
     redundant: set[Pair] = field(default_factory=set)
 
-    def result(self, name: str, old_needs: Mapping[str, NeedResult]) -> NeedResult:
+    def result(
+        self, name: str, old_needs: Mapping[str, NeedResult], *, counts_old_faults: bool = False
+    ) -> NeedResult:
         """Return the state of the need. A new fault takes precedence over the faults of OLD."""
         before = old_needs.get(name)
         old_faults: dict[Pair, Health] = {}
@@ -40,7 +44,7 @@ class _Requirements:
             if is_new:
                 new_faults.append(pair)
             # An address with a new prefix length belongs to another need, which does not inherit its faults.
-            is_listed = before is not None and pair in before.pairs
+            is_listed = counts_old_faults or (before is not None and pair in before.pairs)
             if is_new or (is_listed and outcome.health is not Health.HEALTHY):
                 faults[pair] = outcome.health
         decisive = new_faults or list(faults)
@@ -57,16 +61,23 @@ class _Requirements:
             is_redundant=stays_redundant or broken <= self.redundant,
             pairs=faults,
             place=worst.place,
-            tolerates_old_faults=True,
+            tolerates_old_faults=not (counts_old_faults and worst.health in _FAULTY),
             doubt=self.doubt,
             remedy=worst.remedy,
         )
 
 
-def end_state_needs(old: Assessment, new: Assessment) -> tuple[dict[str, NeedResult], dict[str, NeedResult]]:
-    """Return the needs of OLD and of NEW by their names, including those that the user has excluded."""
+def end_state_needs(
+    old: Assessment, new: Assessment, *, counts_old_faults: bool = False
+) -> tuple[dict[str, NeedResult], dict[str, NeedResult]]:
+    """Return the needs of OLD and of NEW by their names, including those that the user has excluded.
+
+    Without ``counts_old_faults``, a fault that OLD already has is only listed.
+    """
     before = {name: need.result(name, {}) for name, need in _requirements(old, old).items()}
-    after = {name: need.result(name, before) for name, need in _requirements(old, new).items()}
+    after = {}
+    for name, need in _requirements(old, new).items():
+        after[name] = need.result(name, before, counts_old_faults=counts_old_faults)
     guests = _Requirements("access to the guests' VLANs")
     networks = GuestVlans(old.state, new.state)
     for network, outcome in (*networks.outcomes(), *networks.new_bridge_outcomes()):
