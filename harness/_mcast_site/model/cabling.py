@@ -80,9 +80,11 @@ _C = TypeVar("_C", bound=Candidate)
 class Cabling:
     """The connections of a site's switch ports. The switches may be fragments of configurations."""
 
-    def __init__(self, devices: Mapping[str, Device], tables: DiscoveredLinks) -> None:
+    def __init__(
+        self, devices: Mapping[str, Device], tables: DiscoveredLinks, index: PortIndex | None = None
+    ) -> None:
         self.devices, self.tables = devices, tables
-        self.index = PortIndex(devices)
+        self.index = index or PortIndex(devices)
         self._names = DeviceNames({*devices, *tables.known})
         self._described: list[tuple[str, str]] = []
         self._by_word: dict[str, list[int]] = {}

@@ -15,11 +15,13 @@ _ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
 
 
 class PortIndex:
-    """Looks up the ports and LAGs of a site's switches by name."""
+    """Looks up the ports and LAGs of a site's switches by name. ``resolved`` replaces ``switchports``."""
 
-    def __init__(self, devices: Mapping[str, Device]) -> None:
+    def __init__(
+        self, devices: Mapping[str, Device], resolved: Mapping[str, Mapping[str, Port]] | None = None
+    ) -> None:
         self.devices = devices
-        self._resolved = {switch: switchports(device) for switch, device in devices.items()}
+        self._resolved = resolved or {switch: switchports(device) for switch, device in devices.items()}
 
     def ports(self, switch: str) -> Mapping[str, Port]:
         """Return the ports and LAGs of a switch, with the defaults of its platform applied."""

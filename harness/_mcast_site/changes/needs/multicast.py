@@ -295,11 +295,7 @@ class MulticastDelivery:
         token_s = self._state.files[receiver].token_s
         loss = result.unfiltered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
-            reason = result.unfiltered.explanation
-            for describe in (describe_misplaced_querier, describe_unknown_querier):
-                if hint := describe(self._state, result.members):
-                    reason += f"; {hint}"
-            return ConnectionOutcome(Health.BROKEN, reason), loss.at_s
+            return ConnectionOutcome(Health.BROKEN, result.unfiltered.explanation), loss.at_s
         loss = result.filtered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
             # Only the firewalls cause this loss. The receiver's filter is cited, or else the first one.
@@ -348,6 +344,9 @@ class MulticastDelivery:
             profiles=repr(state.setting.measured),
         )
         unfiltered = _simulate(trial)
+        for describe in (describe_misplaced_querier, describe_unknown_querier):
+            if unfiltered.losses and (hint := describe(state, members)):
+                unfiltered = replace(unfiltered, explanation=f"{unfiltered.explanation}; {hint}")
 
         filters = {}
         for name in trial.members:

@@ -23,7 +23,7 @@ from _mcast.scenario.values import LARGEST_MTU
 from _mcast_site.ingest.draft.hosts.uplinks import ipv4_addresses
 from _mcast_site.ingest.draft.port_usage import trunks_to_unknown_devices
 from _mcast_site.ingest.site_network.hosts import Bundling, Exit, Host, PhysicalUplink
-from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.switches import SiteSwitch, index_ports
 from _mcast_site.ingest.site_network.wiring import (
     HOST_LACP,
     STAND_IN,
@@ -34,13 +34,7 @@ from _mcast_site.ingest.site_network.wiring import (
     tagged_addresses,
 )
 from _mcast_site.model.devices import STANDARD_MTU, AclEntry, Port
-from _mcast_site.model.port_index import (
-    PortIndex,
-    carried_vlans,
-    routed_segment,
-    switched_vlan,
-    untagged_vlan,
-)
+from _mcast_site.model.port_index import carried_vlans, routed_segment, switched_vlan, untagged_vlan
 from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
 
@@ -178,6 +172,7 @@ class Switching:
         self.port_of: dict[Card, ActivePort] = {}
         self.dark: dict[Card, str] = {}
         """The reason why each remaining card has no carrier."""
+        self._trees: dict[tuple[int, frozenset[int]], list[PortTree]] = {}
         self._connect_hosts()
         self.trunks: list[tuple[ActivePort, ActivePort]] = []
         self._forest: nx.Graph[Segment] = nx.Graph()
@@ -364,13 +359,15 @@ class Switching:
         for link in layout.links:
             ends += link.ends
         known = [(switch, port) for switch, port in ends if port and switch in layout.switches]
-        index = PortIndex({name: switch.device for name, switch in layout.switches.items()})
-        return any(trunks_to_unknown_devices(index, known))
+        return any(trunks_to_unknown_devices(index_ports(layout.switches), known))
 
-    def _link_trees(self, switch: str, vlans: frozenset[int]) -> Iterator[PortTree]:
-        """Yield the spanning tree settings at both ends of the links that may lead to a switch's root."""
-        for owner, port in self._link_ports.get(switch, ()):
-            yield port_tree(owner.device, port, vlans)
+    def _link_trees(self, switch: str, vlans: frozenset[int]) -> list[PortTree]:
+        """Return the spanning tree settings at both ends of the links that may lead to a switch's root."""
+        ends = self._link_ports.get(switch, ())
+        key = id(ends), vlans  # Connected switches share their list of ends.
+        if key not in self._trees:
+            self._trees[key] = [port_tree(owner.device, port, vlans) for owner, port in ends]
+        return self._trees[key]
 
     @cached_property
     def _link_ports(self) -> dict[str, list[tuple[SiteSwitch, Port]]]:

@@ -9,7 +9,7 @@ from _mcast_site.ingest.draft.guesses import trunks_to_possible_queriers
 from _mcast_site.ingest.draft.switches.settings import vlan_settings
 from _mcast_site.ingest.draft.vlan_selection import configured_vlans
 from _mcast_site.ingest.site_network.hosts import OwnAddress
-from _mcast_site.model.port_index import PortIndex
+from _mcast_site.ingest.site_network.switches import index_ports
 from _mcast_site.model.vlan_ranges import format_vlans
 from .state import SiteState
 
@@ -29,8 +29,7 @@ def describe_unknown_querier(state: SiteState, members: Mapping[str, OwnAddress]
 
 def querier_trunks(state: SiteState, vlans: Collection[int]) -> list[tuple[str, str]]:
     """Return the switch and the name of each trunk behind which the querier of some VLANs may be."""
-    index = PortIndex({name: switch.device for name, switch in state.switches.items()})
-    return list(trunks_to_possible_queriers(index, vlans, state.cabled_ports))
+    return list(trunks_to_possible_queriers(index_ports(state.switches), vlans, state.cabled_ports))
 
 
 def describe_misplaced_querier(state: SiteState, members: Mapping[str, OwnAddress]) -> str:

@@ -83,7 +83,8 @@ def build_network(layout: SiteLayout) -> SiteNetwork:
 class _Builder:
     def __init__(self, layout: SiteLayout) -> None:
         self._layout = layout
-        self._index = PortIndex({name: layout.device(name) for name in layout.switches})
+        ports = {name: switch.ports for name, switch in layout.switches.items()}
+        self._index = PortIndex({name: layout.device(name) for name in layout.switches}, ports)
         self._network = SiteNetwork()
         self._connected: dict[str, dict[str, None]] = {name: {} for name in layout.switches}
         self._taken: set[_End] = set()

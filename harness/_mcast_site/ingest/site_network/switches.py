@@ -101,6 +101,12 @@ class SiteSwitch:
         return replace(self, parts={**self.parts, **dict.fromkeys(subjects, source)})
 
 
+def index_ports(switches: Mapping[str, SiteSwitch]) -> PortIndex:
+    """Return one index for some switches, which shares the ports that they have resolved."""
+    devices = {name: switch.device for name, switch in switches.items()}
+    return PortIndex(devices, {name: switch.ports for name, switch in switches.items()})
+
+
 def _copy_port(target: Device, source: Device, name: str) -> None:
     """Copy a port, a LAG or a routed interface, together with the new access lists that it may refer to."""
     _copy_entry(target.ports, source.ports, name)

@@ -33,7 +33,7 @@ from ..draft.cluster_networks import parse_ipv4
 from ..draft.interface_ports import routed_places
 from ..draft.vlan import choose_vlan, vlan_by_address
 from .hosts import Bundling, Host, PhysicalUplink
-from .switches import SiteSwitch
+from .switches import SiteSwitch, index_ports
 
 __all__ = ["HOST_LACP", "Card", "Subnet", "tagged_addresses"]
 
@@ -96,7 +96,7 @@ class SiteWiring:
     ) -> None:
         devices = {name: switch.device for name, switch in switches.items()}
         self._switches, self._nodes = switches, nodes
-        self.cabling = Cabling(devices, discover_links(devices, neighbours, nodes))
+        self.cabling = Cabling(devices, discover_links(devices, neighbours, nodes), index_ports(switches))
         self._earlier = earlier
         self._sightings = {(seen.name, seen.port) for seen in neighbours}
         self.cables: dict[Card, Cable] = dict(earlier.cables) if earlier else {}

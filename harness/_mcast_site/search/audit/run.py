@@ -72,6 +72,7 @@ class _Group:
     trials: list[FailureTrial]
     candidates: tuple[Candidate, ...]
     remedy: Candidate | None = None
+    repaired: AuditedNetwork | None = None
     fixed: list[FailureTrial] = field(default_factory=list)
     """The trials for which the remedy is verified."""
 
@@ -232,8 +233,8 @@ class _Audit:
         """Repeat each trial with a candidate remedy, and record the remedies that are verified."""
 
         def plan_of(index: int) -> Plan:
-            _, candidate, trial = tests[index]
-            return self._site.revised(candidate.edits).plan_for(trial.failure)
+            group, candidate, trial = tests[index]
+            return (group.repaired or self._site.revised(candidate.edits)).plan_for(trial.failure)
 
         texts = [f"remedy for {trial.failure.name}" for _, _, trial in tests]
         for (group, candidate, before), answer in zip(tests, self._predict(plan_of, texts), strict=True):
@@ -243,16 +244,16 @@ class _Audit:
             doubt = before.failure.doubt or describe_idle_nodes(answer.impact)
             after = FailureTrial(failure=before.failure, impact=answer.impact, severity=severity, doubt=doubt)
             if verify(before.status, after.status) is Verification.VERIFIED:
+                group.repaired = group.repaired or self._site.revised(candidate.edits)
                 group.remedy = candidate
                 group.fixed.append(before)
                 self._record_assumptions(answer)
 
     def _finding(self, group: _Group) -> Finding:
-        worst, remedy = group.trials[0], group.remedy
+        worst, remedy, repaired = group.trials[0], group.remedy, group.repaired
         assert worst.impact is not None
         advice = remedy or group.candidates[-1]
         text = advice.text
-        repaired = None if remedy is None else self._site.revised(remedy.edits)
         remaining = tuple(trial.failure for trial in group.trials if remedy and trial not in group.fixed)
         change = remedy_change(advice, self._site, repaired)
         return Finding(

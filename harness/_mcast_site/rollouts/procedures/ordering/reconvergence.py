@@ -22,9 +22,9 @@ from _mcast_site.changes.needs.switching import ActivePort, Outage, PortKey
 from _mcast_site.ingest.configs.base.line_scope import ports_of
 from _mcast_site.ingest.configs.switches.spanning_tree.election import ElectionSetting, election_settings
 from _mcast_site.ingest.draft.port_usage import trunks_to_unknown_devices
-from _mcast_site.ingest.site_network.switches import SiteSwitch
+from _mcast_site.ingest.site_network.switches import SiteSwitch, index_ports
 from _mcast_site.ingest.site_network.wiring import STAND_IN
-from _mcast_site.model.port_index import PortIndex, member_vlans
+from _mcast_site.model.port_index import member_vlans
 from _mcast_site.model.port_trees import port_tree, switch_protocol
 from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from _mcast_site.model.tree_settings import TreeProtocol
@@ -147,9 +147,8 @@ def _topology(state: SiteState) -> nx.MultiGraph[str]:
     for near, far in state.switching.trunks:
         if not _is_peer_link(state, near):
             graph.add_edge(_vertex(state, near.switch), _vertex(state, far.switch))
-    index = PortIndex({name: switch.device for name, switch in powered.items()})
     uplinks: dict[PortKey, str] = {}
-    for name, port in trunks_to_unknown_devices(index, state.cabled_ports):
+    for name, port in trunks_to_unknown_devices(index_ports(powered), state.cabled_ports):
         if _may_be_root_port(state, powered[name], port):
             uplinks[state.switching.key_of(name, port)] = _vertex(state, name)
     graph.add_edges_from((vertex, STAND_IN) for vertex in uplinks.values())
