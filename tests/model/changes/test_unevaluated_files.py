@@ -151,8 +151,11 @@ def test_reverse_path_filter_is_a_doubt_for_a_querier_in_another_subnet(tmp_path
     assert (str(tmp_path / "new/n1/etc/sysctl.d/60-hardening.conf"), 1) in places
 
 
-@pytest.mark.parametrize(("rules", "exit_code"), [([PORT_RULE], 7), ([PORT_RULE, MULTICAST_RULE], 0)])
-def test_repair_that_depends_on_flooding_is_unverified(tmp_path, rules, exit_code):
+@pytest.mark.parametrize(
+    ("rules", "require_healthy", "exit_code"),
+    [([PORT_RULE], False, 7), ([PORT_RULE], True, 1), ([PORT_RULE, MULTICAST_RULE], True, 0)],
+)
+def test_repair_that_depends_on_flooding_does_not_pass(tmp_path, rules, require_healthy, exit_code):
     cards = {"etc/network/interfaces": "auto eth0\niface eth0 inet static\n address ADDRESS\n"}
     folders = Variation("open ports", CLOSED_FIREWALL.with_files(cards), saved_rules(*rules)).write(tmp_path)
     switch = "version 15.2\nhostname sw1\nip igmp snooping querier\n"
@@ -164,7 +167,7 @@ def test_repair_that_depends_on_flooding_is_unverified(tmp_path, rules, exit_cod
     for folder in folders:
         (folder / "ex1.conf").unlink()
         (folder / "sw1.cfg").write_text(switch)
-    assert check(folders).exit_code == exit_code
+    assert check_change(*folders, require_healthy=require_healthy, lab=False).exit_code == exit_code
 
 
 def test_rate_limit_is_a_doubt_about_the_end_state_until_a_lab_confirms_it(tmp_path):
