@@ -219,7 +219,7 @@ _TEMPLATES = {
     EventKind.SERVICE_FAILED: "a service that depends on corosync failed{detail}",
     EventKind.NAME_UNRESOLVED: "pmxcfs could not resolve the node's name and did not start",
     EventKind.WATCHDOG_EXPIRED: "the watchdog expired, which resets the host",
-    EventKind.FENCING: "the cluster manager began to fence {peer}{detail}",
+    EventKind.FENCING: "the cluster manager was fencing {peer}{detail}",
     EventKind.VRRP_STARTED: "keepalived started",
     EventKind.VRRP_STOPPED: "keepalived stopped",
     EventKind.VRRP_RESIGNED: "keepalived resigned as the VRRP master{detail}",
