@@ -16,7 +16,7 @@ from ..ingest.bundles import InputFileError
 from ..ingest.cluster_inputs.config_copies import choose_cluster
 from ..ingest.draft.measured_profiles import assign_profiles, split_option
 from ..ingest.draft.model import Draft
-from ..ingest.draft.omitted_links import with_omitted_links
+from ..ingest.draft.omitted_links import omitted_links
 from ..ingest.draft.progress import named_switches
 from ..ingest.draft.reimport.updates import has_multihomed_node, read_node_vlans, read_used_ports, vlans_in
 from ..ingest.draft.text import scenario_text
@@ -90,7 +90,10 @@ def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDra
     For a re-import, ``before`` is the existing scenario's text. Raises HarnessError.
     """
     valid = valid_draft(draft_network(site, site.options.vlan, before), site.devices)
-    drafted = with_omitted_links(valid.draft, choose_cluster(site.files))
+    drafted, chosen = valid.draft, choose_cluster(site.files)
+    if chosen is not None and chosen.cluster is not None:
+        omitted = omitted_links(drafted, chosen.cluster, chosen.member.name)
+        drafted = replace(drafted, assumptions=(*drafted.assumptions, *omitted))
     valid = replace(valid, draft=mark_withheld_verdicts(drafted, site.devices))
     existing = _load_existing(before, folder)
     if existing is None:
