@@ -151,7 +151,11 @@ class VirtualBackend:
         if not is_dedicated and not _machines.get(kernel):
             self.prepare()
         if is_dedicated or not run(_machines[kernel], plan, options, emit):
-            with closing(GuestKernel(kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs)) as machine:
+            has_programs = options.programs is not None
+            machine = GuestKernel(
+                kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs, runs_programs=has_programs
+            )
+            with closing(machine):
                 run((machine,), plan, options, emit)
 
     def _found(self) -> Path:

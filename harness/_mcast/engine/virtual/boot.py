@@ -20,6 +20,8 @@ BOOTED_MARKER = "booted"
 """The file that the init script creates next to itself."""
 LAST_JOB = "last"
 """The file beside the init script that contains the number of the kernel's latest job."""
+PROGRAMS_MARKER = "programs"
+"""The file beside the init script that exists if the kernel's labs run user programs."""
 _IN_VIRTUAL_TIME = (
     "time-travel=inf-cpu",
     "time-travel-start=0",  # otherwise the files that the kernel creates while it boots have the host's date

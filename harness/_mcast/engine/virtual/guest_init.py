@@ -23,6 +23,7 @@ from pathlib import Path
 from _mcast.analysis.observations.model import VIRTUAL_TIME_BUFFER_S, Phase, Record
 from _mcast.analysis.observations.record import Recorder
 from _mcast.engine.netns import NetnsBackend
+from _mcast.engine.virtual.boot import PROGRAMS_MARKER
 from _mcast.engine.virtual.devices import keeping_visible, mount_devices, mount_shared_memory
 from _mcast.engine.virtual.guest_images import restore_attributes
 from _mcast.engine.virtual.job import Job, internal_error
@@ -69,16 +70,15 @@ def serve(machine: Path) -> None:
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
     gc.disable()  # imports create many objects and little garbage
-    # The lab module reads /proc. Importing it here saves each lab the import.
+    # The lab module reads /proc. Importing these modules here saves each lab the import.
     import_module("_mcast.engine.netns.lab")
     import_module("_mcast.engine.netns.linux.userns")
     import_module("_mcast.engine.netns.external.attachment")
     import_module("_mcast.engine.common.neighbour_table")
+    import_module(_FOR_PROGRAMS if (machine / PROGRAMS_MARKER).exists() else _FOR_TOOLS)
     first = Job.of(machine, 1)
     while not first.is_wanted():  # sleeping would make the state of the kernel depend on the host's speed
         pass
-    # Import once per kernel instead of once per lab. The labs of tests run no probe tools.
-    import_module(_FOR_PROGRAMS if first.has_programs() else _FOR_TOOLS)
     gc.freeze()
     gc.enable()
     own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)

@@ -51,7 +51,7 @@ class GuestKernel:
     If the socket ``line`` is given, the socket becomes the kernel's serial line. The kernel then runs in real
     time, is never suspended, and hosts the persistent lab that the ``wanted`` argument describes. A kernel in
     virtual time has the Open vSwitch datapath only if ``has_ovs_datapath`` is true. ``disown`` requires
-    ``may_outlive_parent``.
+    ``may_outlive_parent``. ``runs_programs`` selects the modules that the kernel imports while it boots.
     """
 
     def __init__(
@@ -63,8 +63,10 @@ class GuestKernel:
         memory_mb: int = memory.MEMORY_MB,
         has_ovs_datapath: bool = False,
         may_outlive_parent: bool = False,
+        runs_programs: bool = False,
     ) -> None:
         self._may_outlive_parent = may_outlive_parent
+        self._runs_programs = runs_programs
         self._memory_mb = memory_mb
         self._has_ovs_datapath = has_ovs_datapath
         with signals_blocked():
@@ -76,6 +78,8 @@ class GuestKernel:
         self._console = self.folder / "console"
         if line is not None:
             (self.folder / "wanted").write_bytes(wanted)
+        if self._runs_programs:
+            (self.folder / boot.PROGRAMS_MARKER).touch()
         self._guard = subprocess.Popen(  # noqa: S603  our own temporary folder
             ("/bin/sh", "-c", _GUARD, "guard", str(self.folder)),
             stdin=subprocess.PIPE,

@@ -23,7 +23,13 @@ def ensure_one(kernel: Path, memory_mb: int, *, has_ovs: bool) -> list[GuestKern
     idle = _idle.setdefault((kernel, memory_mb, has_ovs), [])
     if not idle:
         idle.append(
-            GuestKernel(kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs, may_outlive_parent=True)
+            GuestKernel(
+                kernel,
+                memory_mb=memory_mb,
+                has_ovs_datapath=has_ovs,
+                may_outlive_parent=True,
+                runs_programs=True,
+            )
         )
     return idle
 

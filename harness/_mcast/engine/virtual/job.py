@@ -56,14 +56,6 @@ class Job:
         """The file that a lab with user programs rewrites once per second of virtual time."""
         return self.folder / "heartbeat"
 
-    @property
-    def _programs_marker(self) -> Path:
-        return self.folder / "programs"
-
-    def has_programs(self) -> bool:
-        """Return whether the job's lab may run user programs."""
-        return self._programs_marker.exists()
-
     def write(self, plan: Plan, options: Options) -> None:
         """Write the plan and the options to the job's folder.
 
@@ -71,8 +63,6 @@ class Job:
         """
         with (self.folder / "ending.new").open("wb") as room:
             os.posix_fallocate(room.fileno(), 0, _RESULT_BYTES)
-        if options.programs is not None:
-            self._programs_marker.touch()
         _write(self.folder / "wanted", (plan, options))
 
     def is_wanted(self) -> bool:
