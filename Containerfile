@@ -1,5 +1,5 @@
 # An image with mcast and all programs that scenarios use. See docs/guides/ci.md for build steps and required privileges.
-FROM debian:bookworm-slim
+FROM python:3.15-slim-bookworm
 COPY . /source
 RUN /source/.ci/packages python3 \
     && python3 -m venv /opt/mcast \

@@ -1,11 +1,8 @@
-# The main targets are `make scenarios` and `make test`. On a fresh Debian 12 system, the first run creates
+# The main targets are `make scenarios` and `make test`. With Python 3.15, the first run creates
 # .venv and, as root, lists and installs missing packages.
 # Pass options in ARGS: make scenarios ARGS="-k querier -x".
 
-# Prefer the distribution's Python if it is recent enough and complete. Distributions compile it with profile-guided
-# optimisation, whereas a default pyenv build needs about 40% more time for the same tests.
-USABLE := import ensurepip, sys; sys.exit(sys.version_info < (3, 11))
-PYTHON ?= $(shell /usr/bin/python3 -c '$(USABLE)' 2>/dev/null && echo /usr/bin/python3 || echo python3)
+PYTHON ?= $(shell command -v python3.15 >/dev/null && echo python3.15 || echo python3)
 VENV ?= .venv
 ARGS ?=
 PACKAGE ?=

@@ -1,10 +1,10 @@
-# A virtual machine for running scenarios. In a clone of the repository, specify a Debian or Ubuntu box with
-# Python 3.11 or newer, as a file or a URL:
+# A virtual machine for running scenarios. In a clone of the repository, specify a Debian or Ubuntu box, as a
+# file or a URL:
 #
 #     MCAST_BOX_URL=https://example.com/debian.box vagrant up && vagrant ssh -c 'cd /vagrant && make scenarios'
 #
-# There is no default download. Vagrant's public registry is not available after 31 December 2026, and the last box that
-# Ubuntu hosts itself (22.04) has Python 3.10. Lima (lima.yaml) needs no box, because it uses the official Debian images.
+# There is no default download. Vagrant's public registry is not available after 31 December 2026.
+# Lima (lima.yaml) needs no box, because it uses the official Debian images.
 
 box = ENV.fetch("MCAST_BOX", "debian/bookworm64")
 url = ENV["MCAST_BOX_URL"]
@@ -33,7 +33,7 @@ end
 if ARGV.include?("up") && !(has_source || is_added || has_machine)
   abort <<~MESSAGE
     The box #{box} has not been added, and Vagrant's public registry is not available after 31 December 2026.
-    Specify a Debian or Ubuntu box with Python 3.11 or newer, as a file or a URL:
+    Specify a Debian or Ubuntu box, as a file or a URL:
         MCAST_BOX_URL=ADDRESS vagrant up
     Alternatively, use Lima, which needs no box:
         limactl start --name mcast --mount "$PWD:w" lima.yaml

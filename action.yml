@@ -34,12 +34,20 @@ inputs:
 runs:
   using: composite
   steps:
+    - name: Install Python
+      id: python
+      uses: actions/setup-python@v6
+      with:
+        python-version: "3.15"
+        update-environment: false
+
     - name: Install mcast
       shell: bash
       env:
         PACKAGES: ${{ inputs.packages }}
+        PYTHON: ${{ steps.python.outputs.python-path }}
       run: |
-        python3 -m venv "$RUNNER_TEMP/mcast"
+        "$PYTHON" -m venv "$RUNNER_TEMP/mcast"
         "$RUNNER_TEMP/mcast/bin/pip" install --quiet "$GITHUB_ACTION_PATH"
         echo "$RUNNER_TEMP/mcast/bin" >>"$GITHUB_PATH"
         read -r -d '' -a packages <<<"$PACKAGES" || true

@@ -6,8 +6,6 @@ same source archive, patches and configuration. Whoever distributes the wheel mu
 (GPL-2.0, section 3).
 """
 
-from __future__ import annotations
-
 import base64
 import difflib
 import hashlib

@@ -9,8 +9,6 @@ share an expensive fixture or a pool of labs belong in one ``xdist_group``. Test
 are grouped by module automatically.
 """
 
-from __future__ import annotations
-
 import fcntl
 import gc
 import marshal

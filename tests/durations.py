@@ -10,8 +10,6 @@ When ``make test`` becomes slower, run ``make durations`` and commit that file. 
 release, the recording ``.harness/ci-durations.jsonl`` updates the file without another run.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

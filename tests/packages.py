@@ -9,8 +9,6 @@ also be the file path or the import path of a module. The selection omits the te
 indirectly. Add a new package or test folder to the table if ``test_package_selection.py`` reports it.
 """
 
-from __future__ import annotations
-
 import argparse
 from difflib import get_close_matches
 from pathlib import Path, PurePosixPath

@@ -1,7 +1,5 @@
 """An xdist scheduler that runs the tests without labs while the labs wait."""
 
-from __future__ import annotations
-
 import os
 
 from xdist.scheduler import LoadGroupScheduling

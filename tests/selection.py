@@ -14,8 +14,6 @@ single parameter, ``sweep(0)`` keeps a longer form of a test out of CI. Do not s
 each check a different behaviour, such as guards against false passes.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections import Counter, defaultdict

@@ -13,8 +13,6 @@ The selection ignores which source files have changed. ``make test-all ARGS="--p
 it. A shallow clone lacks the last release, so no module is deferred there.
 """
 
-from __future__ import annotations
-
 import hashlib
 import subprocess
 from collections import Counter
@@ -65,7 +63,7 @@ def find_changed_files(repository: Path) -> set[str] | None:
         if commits:
             changed.update(git("show", "--format=", "--name-only", "--no-renames", *commits))
         return changed
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
 
 

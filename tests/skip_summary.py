@@ -4,8 +4,6 @@ Write a skip reason as "problem; fix: remedy", which is also the format of HostE
 reasons that have no such remedy, or whose own remedy would start a service.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

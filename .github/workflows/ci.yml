@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180 # enough for a release that also builds the kernel
     container:
-      image: buildpack-deps:bookworm # Debian 12 with git and make
+      image: python:3.15-bookworm # Debian 12 with git and make
       options: --privileged --init
     env:
       CACHE_FOLDER: /var/cache/multicast-ci

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: buildpack-deps:bookworm # a newer distribution would raise the glibc version that the kernel needs
+      image: python:3.15-bookworm # a newer distribution would raise the glibc version that the kernel needs
       options: --privileged --init # the kernel needs ptrace and executable temporary space
     steps:
       - uses: actions/checkout@v7

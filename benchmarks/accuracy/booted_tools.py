@@ -6,8 +6,6 @@ Each case adds a second corosync link to three bonded nodes. A mistaken case the
 node. The expected results are model-labelled. The exit code is 1 if any result differs.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

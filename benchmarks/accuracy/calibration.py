@@ -16,8 +16,6 @@ switch, and compares the run with predictions.
 The exit code is 1 if a measured value is wrong, or if ``emulated`` misses a value.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import subprocess

@@ -11,8 +11,6 @@ and only lines that the harmful edit changes. ``--quick`` has too few cases for 
 it.
 """
 
-from __future__ import annotations
-
 import argparse
 import io
 import json

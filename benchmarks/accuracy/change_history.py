@@ -32,8 +32,6 @@ right line, if fewer than 85% of the harmless commits pass, or if a check ends w
 and undecidable commits count towards neither share.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import json

@@ -17,8 +17,6 @@ The exit code is 1 if a lab could not be recorded, the right cause comes first i
 labs, a wrong cause is called probable in more than 2%, or a healthy lab raises an alarm.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

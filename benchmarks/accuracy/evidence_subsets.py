@@ -11,8 +11,6 @@ whether the fix is right and verified, and whether a scenario of that cause pass
 The exit code is 1 if a subset loses one of these results when a further kind of file is added.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -17,8 +17,6 @@ replay   Shrink and save each bug's failure for the first seeds. Replay each sav
          and in one process between the schedules of the other bugs. The failure must always be the same.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

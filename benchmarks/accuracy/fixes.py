@@ -9,8 +9,6 @@ link change, a host change or a timed action, no configuration change can resolv
 which of these is required.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import tempfile

@@ -18,8 +18,6 @@ The exit code is 1 if a cluster could not be recorded, fewer than 11 in 12 diagn
 diagnosis fails or names a probable cause.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -24,8 +24,6 @@ get a matching scenario, more than one gets a wrong probable cause, the median d
 a minute or more, or a verified remedy does not survive the trigger. It is 2 after Ctrl-C.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import signal

@@ -8,8 +8,6 @@ The second table compares the wall-clock time of an unimpaired lab with and with
 Requires ping and a kernel from "mcast kernel build".
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import statistics

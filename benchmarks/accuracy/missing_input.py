@@ -13,8 +13,6 @@ change that gets a wrong result with the complete input too is counted separatel
 other result is wrong.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

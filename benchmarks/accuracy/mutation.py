@@ -23,8 +23,6 @@ assumption. Many others are equivalent to the original code, or only make a resu
 counts equivalent mutants as not detected.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

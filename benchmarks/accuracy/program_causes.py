@@ -13,8 +13,6 @@ Variants with emulated host stacks are left out, because only streams use those 
 any cause differs.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys

@@ -17,8 +17,6 @@ were used for tuning.
 parts are then halves, by file.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys

@@ -12,8 +12,6 @@ passes. The switch files stay unchanged, and the harness's parser selects the po
 show how unmodelled lines affect a verdict, and not whether the parser reads the ports correctly.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

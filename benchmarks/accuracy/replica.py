@@ -30,8 +30,6 @@ fewer than 90% of the healthy labs pass, the median diagnosis of three nodes tak
 verified fix does not end the outage and survive a restart of every node. It is 2 after Ctrl-C.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import signal

@@ -9,8 +9,6 @@ corosync, its quorum device, Pacemaker and "mcast kernel build". The exit code i
 passes, or if fewer than 90% of the pairs are told apart.
 """
 
-from __future__ import annotations
-
 import argparse
 import importlib
 import subprocess

@@ -3,8 +3,6 @@
 The files are only read as data. Python files are parsed with ``ast`` and are never imported or executed.
 """
 
-from __future__ import annotations
-
 import ast
 import json
 import re

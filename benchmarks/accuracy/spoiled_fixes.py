@@ -18,8 +18,6 @@ assumptions are ignored, although they would withhold a strict pass too. The opp
 bundled fixes themselves, each of which should be proved.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

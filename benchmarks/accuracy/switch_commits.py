@@ -17,8 +17,6 @@ if the writer raises an exception. Withheld commands are counted with their reas
 product's own editor and parser, so it does not show that a real device accepts the commands.
 """
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 import sys

@@ -16,8 +16,6 @@ The exit code is 1 if more than one pair is reproduced, or if fewer than 90% of 
 evidence. A provider's network has no file, so it counts as a match if the injected loss of multicast does.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -20,8 +20,6 @@ case is always safe, so the cases without a scenario are listed too. So are the 
 The exit code is 1 if a written scenario fails, or if its control does not prove its fix.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys

@@ -12,8 +12,6 @@ second check also has --accept-degraded, unless only the redundant corosync link
 exists to accept. Exit code 1 means that a harmful edit passes, or a harmless edit fails the second check.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

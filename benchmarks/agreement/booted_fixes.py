@@ -15,8 +15,6 @@ An unverified prediction cannot contradict a boot, so by default only the defini
 The exit code is 1 if a prediction contradicts a boot, or if a documented form is unverified.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -13,8 +13,6 @@ differences. With --against, it compares two recordings, which shows how well co
 The exit code is 1 if fewer than 95% of the cases of any transport agree in state and in timing.
 """
 
-from __future__ import annotations
-
 import argparse
 import copy
 import json

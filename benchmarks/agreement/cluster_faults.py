@@ -8,8 +8,6 @@ memberships at 40 s, the nodes that have quorum, the delay from 5 s until the fi
 the number of new rings that each node forms after 5 s.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import tempfile

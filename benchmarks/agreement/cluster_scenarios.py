@@ -8,8 +8,6 @@ happens at the start, the variant runs again with the next seed. If it happens l
 list the abort as an assumption. The exit status is 1 if any variant differs in another way.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -11,8 +11,6 @@ A PATTERN such as "start-*-udpu" selects cases. With --keep, the runs of corosyn
 The exit code is 1 if a case differs without an assumption.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import shutil

@@ -14,8 +14,6 @@ if two commands contradict each other, if one raises an exception, or if more th
 are unverified. The labs require corosync, its quorum device, Open vSwitch and "mcast kernel build".
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -6,8 +6,6 @@ Each case changes up to four settings of a valid file, to valid or invalid value
 network and mount namespaces, which requires root. The exit code is 1 if the two disagree about any file.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import subprocess

@@ -28,8 +28,6 @@ model runs. The exit code is 1 if a pass is wrong, if the model declines more th
 a seed was not compared.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -12,8 +12,6 @@ The expected verdicts are those of the virtual backend, except where the kernel 
 means that a verdict differs. The labs run in real time on one slow CPU, so use an idle host.
 """
 
-from __future__ import annotations
-
 import argparse
 import compileall
 import os

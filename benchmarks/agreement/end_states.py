@@ -16,8 +16,6 @@ The table of checks also runs in a shuffled order, which must not change its fin
 any case has a difference.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

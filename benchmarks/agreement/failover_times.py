@@ -13,8 +13,6 @@ From seed 100 on, each STP switch has different timers, and the failure can also
 The exit code is 1 if a case disagrees. FOLDER keeps the scenarios and run folders.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import random

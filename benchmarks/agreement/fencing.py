@@ -12,8 +12,6 @@ the watchdog are independent of the model.
 The exit code is 1 if a case disagrees or a lab gives no result. FOLDER keeps the scenarios and run folders.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -10,8 +10,6 @@ The benchmark fails if a pair passes although the kernel drops more packets or t
 or if more than 20% of the pairs are unverified. It needs nft, iptables, and root or user namespaces.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import os

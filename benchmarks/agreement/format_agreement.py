@@ -13,8 +13,6 @@ FOLDER keeps each scenario with the run and the verdicts of the reference. For a
 contains, only the model runs. The exit code is 1 if there is a false pass, or if a seed was not compared.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -12,8 +12,6 @@ passes in strict mode, each edit runs alone. Two edits whose effects cancel each
 The exit code is 1 if an edit reverses a strict pass, or if a run ends with an error.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

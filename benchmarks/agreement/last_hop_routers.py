@@ -16,8 +16,6 @@ A longer difference is accepted only if the plan declares it with the assumption
 The exit code is 1 if a case disagrees. FOLDER keeps the scenarios and run folders.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -9,8 +9,6 @@ datagrams of the same size. Its lowest one-way delay must agree in the same way,
 the model's lowest and highest latency.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys
@@ -126,7 +124,7 @@ def main() -> int:
             values = latencies_us(history_of(plan))
             predicted = percentiles(values)
             measured = percentiles(latencies_us(History(observe(plan, "virtual"), plan)))
-            agreeing += (is_same := all(map(agrees, predicted, measured)))
+            agreeing += (is_same := all(map(agrees, predicted, measured, strict=True)))
             print(
                 f"path {seed}: model {predicted} us, lab {measured} us{'' if is_same else ' DIFFERENT'}",
                 flush=True,

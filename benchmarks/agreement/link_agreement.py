@@ -19,8 +19,6 @@ The exit code is 1 if fewer than 95% of the cases agree, or if a difference is n
 a hang and an internal error are never explained. FOLDER keeps the scenarios and run folders.
 """
 
-from __future__ import annotations
-
 import argparse
 import signal
 import sys

@@ -12,8 +12,6 @@ Run .ci/kernel and .ci/unpack ifupdown2 first. Measurements take about 5 CPU sec
 ~/.cache/multicast-harness/reference. Exit code 1 means that a case differs without a known quirk.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -8,8 +8,6 @@ code is 1 if the plan connects two hosts that the kernel does not, or if it diff
 assumption. Run .ci/kernel first.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -19,8 +19,6 @@ The lab, its real programs and its stand-ins are those of runbooks.py, and the o
 The exit code is 1 if fewer than 90% of the faults end in a passed runbook, or if such a runbook fails.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

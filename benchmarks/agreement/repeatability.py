@@ -12,8 +12,6 @@ own kernel. In each further run, the tests share one kernel in another order, an
 path and the environment have other lengths.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import os

@@ -12,8 +12,6 @@ when its MTU changes.
 The exit code is 1 if the verdict, the first harmful step or the broken links differ, or if a run fails.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import shutil

@@ -13,8 +13,6 @@ tool loads it and the evaluator reports either. Texts that the scenario loader r
 exit code is 1 if any case is missed.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Iterator

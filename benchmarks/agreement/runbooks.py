@@ -33,8 +33,6 @@ No case adds or removes a node, or runs Ceph.
 The exit code is 1 if a passed runbook is not correct, or if the checks miss a disturbance.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import sys

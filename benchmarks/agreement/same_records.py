@@ -9,8 +9,6 @@ distinct ``run.jsonl``, the number of runs that produced it, and the first recor
 is 1 if any runs differ.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import multiprocessing

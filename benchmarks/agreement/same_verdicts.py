@@ -8,8 +8,6 @@ expectations passed and how long the run took. Differences from the first backen
 and a summary follows at the end. The exit code is 1 if any verdicts differ.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import statistics

@@ -14,8 +14,6 @@ A change with which the scenario is invalid is counted separately.
 --sample uses a seeded sample of the files.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import sys
@@ -96,7 +94,7 @@ def _vary(variant: LoadedVariant, plan: Plan, expected: Status, result: Comparis
             continue
         try:
             changed = build(variant.with_profiles({key: with_values(profile, {setting: value})}))
-        except (ScenarioError, ValueError):
+        except ScenarioError, ValueError:
             result.counts["invalid"] += 1
             continue
         changed = replace(changed, seed=plan.seed, speed=plan.speed)

@@ -22,8 +22,6 @@ The exit code is 1 if a case violates one of the properties, or if fewer than 70
 changes that pass with the whole input still pass with one node's files.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

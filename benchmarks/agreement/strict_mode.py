@@ -14,8 +14,6 @@ it as an assumption, and "surplus" if only the pruned search does.
 --search-only does not vary the random values, which takes most of the time.
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import statistics

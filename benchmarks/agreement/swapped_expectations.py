@@ -6,8 +6,6 @@ Each bundled fault variant runs in network namespaces with the expectations of i
 pass. Retries are enabled. Run the benchmark on a busy host, or while another program pauses its processes.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections import Counter

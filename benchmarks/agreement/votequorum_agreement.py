@@ -10,8 +10,6 @@ that differs is therefore repeated with random orders, and is counted separately
 Usage: python -m benchmarks.agreement.votequorum_agreement [--vqsim PATH] [--seed N] [--cases N]
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import re

@@ -12,8 +12,6 @@ The CPU time is that of a new process for each command, on the first change with
 The exit code is 1 if a result differs, or if a command takes more than 1.5 times as long.
 """
 
-from __future__ import annotations
-
 import argparse
 import difflib
 import resource

@@ -3,8 +3,6 @@
 The exit code is 1 if a benchmark failed, 2 after Ctrl-C, and 5 if all benchmarks were skipped.
 """
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Load index.toml, and generate the tables in README.md from it."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Check whether this host can run a benchmark."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from functools import cache

@@ -7,8 +7,6 @@ switches in a chain and both interfaces of a node to the same switch, which adds
 prediction cache is disabled, and medians are printed. The target is 30 s for 16 nodes on two cores.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import resource

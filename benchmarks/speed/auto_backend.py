@@ -16,8 +16,6 @@ kernel wheel must not be installed.
 The exit code is 1 if a verdict differs, a run has no verdict, or a target is missed.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

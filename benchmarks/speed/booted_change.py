@@ -7,8 +7,6 @@ first. The CPU time covers the whole command, with the guest kernel and all of i
 The exit code is 1 if the change does not pass, or if three nodes take more than 90 CPU-seconds.
 """
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 import sys

@@ -12,8 +12,6 @@ The exit code is 1 if the boot takes more than 30 CPU-seconds, if the records di
 take more than 10% longer than with the baseline.
 """
 
-from __future__ import annotations
-
 import argparse
 import ctypes
 import os

@@ -20,8 +20,6 @@ The benchmark requires root. Mininet runs under ``--mininet-python`` (an interpr
 reason is printed.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

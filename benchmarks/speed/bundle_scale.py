@@ -12,8 +12,6 @@ The last node is isolated at the end of every workload, and the benchmark checks
     python -m benchmarks.speed.bundle_scale [--nodes 16] [--megabytes 25 50 100] [--workload NAME]
 """
 
-from __future__ import annotations
-
 import argparse
 import io
 import json

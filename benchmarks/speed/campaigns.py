@@ -7,8 +7,6 @@ host's cores, so the difference between the Dask and all-cores times is Dask's o
 distributed package.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import tempfile

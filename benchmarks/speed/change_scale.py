@@ -8,8 +8,6 @@ benchmark fails if a result is wrong, if ten times the switches or ports costs m
 time, if the largest site needs more than 15 s or 500 MB, or if a run is silent for its first second.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

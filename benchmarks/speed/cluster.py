@@ -13,8 +13,6 @@ counters for a node's interface, which match the counters for its switch port. "
 across all cores.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import tempfile

@@ -9,8 +9,6 @@ The second table shows single failures in two minutes of a 16-node cluster with 
 switches, which is the typical case of `mcast audit`. Medians are printed, and planning is not included.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import tempfile

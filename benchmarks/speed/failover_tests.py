@@ -6,8 +6,6 @@ Each test starts three nodes, waits for a leader, takes the leader's link down a
 leader, and brings the link up again at 80 s.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

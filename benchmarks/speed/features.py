@@ -16,8 +16,6 @@ code is 1 if a command has the wrong exit code, or if the large input needs over
 memory. Images and booted nodes need downloads, so speed.images and speed.booted_nodes time them.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re

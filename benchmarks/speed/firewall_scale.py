@@ -6,8 +6,6 @@ Each firewall imitates a common style, and is written for iptables and for nft. 
 result is wrong or unverified, or if a check needs more than a minute of CPU time.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -8,8 +8,6 @@ docs/guides/testing-programs.md, in turns. The CPU time includes the worker and 
 but not the first lab, which boots the kernel. The exit code is 1 if the median increase is above 10%.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

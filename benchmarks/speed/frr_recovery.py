@@ -14,8 +14,6 @@ The exit code is 1 if a run fails, if an outage is not that of OSPF's dead inter
 munet is not more than ten times the median in virtual time.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re

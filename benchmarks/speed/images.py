@@ -10,8 +10,6 @@ without images, with the built-in and with the installed corosync, and their CPU
 The exit code is 1 if an image adds more than 20 ms or 1 MB per node.
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import os

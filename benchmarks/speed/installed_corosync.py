@@ -14,8 +14,6 @@ the guest kernel, usually for a system call. The number of stops hardly depends 
 stop is the CPU time divided by that number, so it includes the work of the programs. Medians are printed.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

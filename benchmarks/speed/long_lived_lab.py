@@ -9,8 +9,6 @@ separately. The exit code is 1 if a call costs more than twice as much after the
 smallest, or if more files are open.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -9,8 +9,6 @@ datagrams by sequence number, and produces records. The two methods alternate. T
 printed.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import select

@@ -17,8 +17,6 @@ Each measurement runs in a separate process. The two simulators alternate, and m
 CPU times, so other load on the host is not counted. Memory is the peak resident set size of the process.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import json

@@ -8,8 +8,6 @@ scenario runs. The priorities alternate in each round. The median, 99th percenti
 all rounds are printed. Requires the privilege to raise scheduling priority.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

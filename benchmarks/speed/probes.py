@@ -15,8 +15,6 @@ as separate processes, and the harness's implementations share one process. CPU 
 time of all processes, including the kernel's datagram processing.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import random

@@ -21,8 +21,6 @@ The labs require corosync and "mcast kernel build". The exit code is 1 if a rehe
 --no-lab finds no safe order.
 """
 
-from __future__ import annotations
-
 import argparse
 import ctypes
 import json

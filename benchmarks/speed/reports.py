@@ -10,8 +10,6 @@ evaluating a variant against the expectations of another variant. Headless Chrom
 requesting the file until the page is rendered, and the time to display the details of a failure.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

@@ -12,8 +12,6 @@ prediction does not use the cache, whose contents would depend on earlier comman
 if the completion of a command name takes more than 1.5 times as long as `mcast --help`.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import resource

@@ -13,8 +13,6 @@ all at once. Each test has its own process, so the times include starting Python
 exit code is 1 if a test fails or is less than three times as fast in virtual time.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

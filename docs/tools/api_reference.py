@@ -4,8 +4,6 @@ The manual is the compatibility promise, so the page has only the parameters and
 lists. A sentence of a docstring that mentions another parameter or attribute is left out.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Callable, Collection, Iterator

@@ -1,7 +1,5 @@
 """Generate docs/reference/assumption-codes.md from the docstrings of the codes, and from the exemptions."""
 
-from __future__ import annotations
-
 from _mcast.assumptions import AssumptionCode, AssumptionKind
 from _mcast.verdict.exemptions import EXEMPTIONS, Exemption
 from .generated import as_markdown, attribute_docstrings, code_list, table

@@ -1,7 +1,5 @@
 """Generate docs/reference/causes.md from the diagnosis's table of causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from _mcast_site.diagnosis.cause_types import KnownCause, Level

@@ -1,7 +1,5 @@
 """Generate docs/reference/command-line.md from the help text of every command and pytest option."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

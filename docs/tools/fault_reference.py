@@ -1,7 +1,5 @@
 """Generate the index and the entries of docs/reference/faults.md from the scenario files."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Rewrite the generated parts of the pages in docs/reference. Run by ``make docs``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from . import (

@@ -4,8 +4,6 @@ A part lies between a line ``<!-- generated: NAME -->`` and a line ``<!-- end ge
 is hand-written.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -3,8 +3,6 @@
 The runs use the model, so no lab is needed. The screenshots of the HTML reports require Chromium.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import re

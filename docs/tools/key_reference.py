@@ -1,7 +1,5 @@
 """Generate the tables of docs/reference/scenario-keys.md from the JSON Schema of scenario files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -4,8 +4,6 @@ Run by ``make platforms``, whose arguments go to ``mcast platforms``. ``make doc
 labs.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import sys

@@ -1,7 +1,5 @@
 """Generate the types of records and facts in docs/reference/formats.md from their classes."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import fields
 from typing import Any, get_type_hints

@@ -4,8 +4,6 @@ Pages link to each other, to the Markdown files in the root folder and to scenar
 Keeping those paths makes every link work both in the site and in a repository browser.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 The cached data can be regenerated, so the folders are safe to delete.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 _NAME = "multicast-harness"

@@ -1,7 +1,5 @@
 """The sources of node images, as scenarios and the ``--image`` option specify them."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Resolve abbreviated names of labs and their devices."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from .errors import ExitCode, HarnessError

@@ -5,8 +5,6 @@ output file contains its own checksum, and an output folder lists the checksums 
 remain replaceable in a copy or a fresh clone.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

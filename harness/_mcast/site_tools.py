@@ -3,8 +3,6 @@
 Each function imports its part on first use, so running a scenario normally loads none of them.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -3,8 +3,6 @@
 A variation has no label, because only a booted node shows whether it works.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import product

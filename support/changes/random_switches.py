@@ -1,7 +1,5 @@
 """Random pairs of switch configurations, written in the notation of each platform that has an editor."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, field
 

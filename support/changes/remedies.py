@@ -3,8 +3,6 @@
 The expected results are model-labelled.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 from dataclasses import dataclass

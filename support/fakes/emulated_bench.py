@@ -1,7 +1,5 @@
 """Calibrate an emulated switch from outside, on a simulated clock."""
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping

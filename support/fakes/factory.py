@@ -4,8 +4,6 @@ The network is one switch, sw1, with nodes n1, n2 ... on p1, p2 ... and, if aske
 port; stream 1 goes to 239.192.0.1, a datagram a second from each node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from ipaddress import IPv4Address

@@ -10,8 +10,6 @@ nothing arrives from 5 s on), ``uncertain`` (this machine disturbs a lab's first
 ``InVirtualTime`` is never disturbed.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Write small container images without a container engine."""
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io

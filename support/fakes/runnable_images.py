@@ -1,7 +1,5 @@
 """Build the layer of a small, runnable image from this host's programs."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -5,8 +5,6 @@ the harness, because the standard library and other packages select their own co
 not simulate paths, drives or file sharing rules.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import errno

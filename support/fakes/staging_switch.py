@@ -1,7 +1,5 @@
 """A stand-in for a staging switch, configured with ``ip`` in a namespace behind veth pairs."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

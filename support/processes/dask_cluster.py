@@ -1,7 +1,5 @@
 """A Dask cluster on loopback, for tests and benchmarks: a scheduler and workers, a process each."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Run the commands in this process, and reduce their JSON output to comparable answers."""
 
-from __future__ import annotations
-
 import io
 import json
 import re

@@ -3,8 +3,6 @@
 Each subset of a case's files is diagnosed, and compared with the subsets that lack one kind of file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import combinations

@@ -1,7 +1,5 @@
 """Derive a case from a seed, and check its property. Consecutive seeds share a change and its answers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path

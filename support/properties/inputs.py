@@ -3,8 +3,6 @@
 A transformation returns None if it does not apply to the site. It uses no code of the harness.
 """
 
-from __future__ import annotations
-
 import random
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Transformations that give each node the rest of a host's /etc. None of the added files is a setting."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

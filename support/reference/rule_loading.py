@@ -1,7 +1,5 @@
 """Load firewall rules with the real tools and with the evaluator, and compare the results."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ set gains or loses one item, and a choice is reversed. A deadline has no opposit
 before the recorded event.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Plans from a few lines of the language, and what the model makes of them."""
 
-from __future__ import annotations
-
 import textwrap
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Probe tools of a plan, made by hand: what a test does not say of one has a value all the same."""
 
-from __future__ import annotations
-
 from dataclasses import fields
 from ipaddress import IPv4Address
 from typing import Any

@@ -1,7 +1,5 @@
 """Compare the causes of losses after random ``configure`` steps with the causes in each state alone."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Once a change has settled, the delivery must equal that of a network that has ha
 the start. ``mismatches`` checks this for the verdicts of any backend.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Scenarios in which a router is between a sender and the hosts that join its group."""
 
-from __future__ import annotations
-
 from typing import Any
 
 GROUP, SSM_GROUP = "239.0.9.1", "232.0.9.1"

@@ -1,7 +1,5 @@
 """Small random scenarios whose verdicts can depend on unverified vendor defaults."""
 
-from __future__ import annotations
-
 from random import Random
 
 from .random_networks.generator import flow

@@ -1,7 +1,5 @@
 """Edits of the files of a site."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Generate the configurations of large networks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path

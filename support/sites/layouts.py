@@ -1,7 +1,5 @@
 """The sites in support/layouts."""
 
-from __future__ import annotations
-
 from support import REPOSITORY
 
 LAYOUTS = REPOSITORY / "support" / "layouts"

@@ -1,7 +1,5 @@
 """Pasted sessions, support reports and configuration files of a small cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 NODES = (1, 2, 3)

@@ -1,7 +1,5 @@
 """Seeded firewall rule sets that are meant to load, and the editing errors that can break them."""
 
-from __future__ import annotations
-
 import re
 from random import Random
 

@@ -5,8 +5,6 @@ understood. After a change that is meant, write them anew and read the differenc
 ``python -m tests.golden.test_configurations`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

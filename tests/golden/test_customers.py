@@ -5,8 +5,6 @@ A folder of ``scenarios/customers`` holds what a customer sends, and the scenari
 difference: ``python -m tests.golden.test_customers`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

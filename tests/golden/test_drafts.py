@@ -4,8 +4,6 @@ One folder a case: the files that were given, and ``out.scenario.yaml``. After a
 them anew and read the difference: ``python -m tests.golden.test_drafts`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

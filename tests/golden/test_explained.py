@@ -4,8 +4,6 @@ After a change that is meant, or one of the model, write it anew and read the di
 ``python -m tests.golden.test_explained`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ After an intended change, write the files anew, and read the difference as a use
 ``python -m tests.golden.test_first_uses [CASE]...`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 import io
 import math
 import re

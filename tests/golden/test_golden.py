@@ -5,8 +5,6 @@ One folder a case: ``in.scenario.yaml``, and beside it ``plan.json`` (a list, on
 ``python -m tests.golden.test_golden`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -4,8 +4,6 @@ After a change of a profile that is meant, write it anew and read the difference
 ``python -m tests.golden.test_platforms_resolved`` in the root of the repository.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from pathlib import Path

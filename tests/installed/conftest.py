@@ -1,7 +1,5 @@
 """An environment outside of the checkout, with the harness from its wheel and what that needs, no more."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import sysconfig

@@ -1,7 +1,5 @@
 """The harness as its users have it: installed, far from a checkout, beside others' packages and projects."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -4,8 +4,6 @@ Root's home is such a folder. The process that becomes that user first takes a m
 there, each folder that only its owner may enter has an empty one in its place, with what Python needs in it.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import stat

@@ -5,8 +5,6 @@ came through. What goes out is handed to the stack with its header, and seen on 
 numbered, and a frame of an own ethertype, which no firewall sees, tells that all before it are dealt with.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import socket

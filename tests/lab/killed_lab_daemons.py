@@ -8,8 +8,6 @@ mount, socket name or file of that user may remain. The second user's streams mu
 throughout. If root runs this script, both users are unprivileged.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """Run a scenario from a test in a lab, and check that the model gives the same result."""
 
-from __future__ import annotations
-
 import textwrap
 from pathlib import Path
 

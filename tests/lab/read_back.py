@@ -1,7 +1,5 @@
 """The data plane of an emulated switch, of which tests ask what the kernel has."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterable
 from ipaddress import ip_address

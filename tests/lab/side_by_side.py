@@ -7,8 +7,6 @@ who received which probe. The queries that each host received can be compared to
 Nothing here asserts; ``differences`` says in words what differs.
 """
 
-from __future__ import annotations
-
 import socket
 import textwrap
 from collections import Counter

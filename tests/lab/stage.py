@@ -4,8 +4,6 @@ The stacks have no say. Many frames share a stage: each has a number in its payl
 them tells that all have arrived.
 """
 
-from __future__ import annotations
-
 import select
 import socket
 import struct

@@ -1,7 +1,5 @@
 """A test program for the hosts of the model, which sends requests, replies and records what it receives."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 

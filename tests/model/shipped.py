@@ -1,7 +1,5 @@
 """The shipped scenarios and what the model makes of each, which several tests look at: computed once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path

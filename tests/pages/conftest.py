@@ -1,7 +1,5 @@
 """A real browser for pages, and a fault and its fix to show."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Callable, Iterator

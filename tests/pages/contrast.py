@@ -1,7 +1,5 @@
 """A script that measures the contrast of a page's text in a browser."""
 
-from __future__ import annotations
-
 CONTRAST = """
 const colour = (text) => {
   const [r, g, b, a = 1] = text.match(/[\\d.]+/g).map(Number);

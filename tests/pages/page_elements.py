@@ -1,7 +1,5 @@
 """Parse the elements of an HTML report."""
 
-from __future__ import annotations
-
 import dataclasses
 from enum import Enum
 from html.parser import HTMLParser

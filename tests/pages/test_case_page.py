@@ -1,7 +1,5 @@
 """The page for a support case, for each kind of result, and its chart in a browser."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The page of many results in a browser: thousands open, details come when asked for, text stays text."""
 
-from __future__ import annotations
-
 import pytest
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait

@@ -1,7 +1,5 @@
 """No text of the user's reaches a masked page: every free-text field of the schema gets a unique marker."""
 
-from __future__ import annotations
-
 import base64
 import html
 import itertools

@@ -1,7 +1,5 @@
 """Masks of texts: what is replaced, what stays, and that the same thing has the same mask everywhere."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.plan.build import build_all

@@ -1,7 +1,5 @@
 """The diagram of a run shows the state of devices and links at each time."""
 
-from __future__ import annotations
-
 import json
 import re
 from functools import cache

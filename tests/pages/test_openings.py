@@ -1,7 +1,5 @@
 """The opening sentences, the membership chart and the marked diagram of the run and customer reports."""
 
-from __future__ import annotations
-
 import html
 import re
 from functools import cache

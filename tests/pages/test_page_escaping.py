@@ -1,7 +1,5 @@
 """Pages contain their own styles and scripts, and escape all the text that they show."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """``mcast report``: which page folders make, where it goes, and what it never replaces or gives away."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

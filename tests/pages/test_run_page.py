@@ -1,7 +1,5 @@
 """What a file, a device or a customer wrote is text in the page of a run, wherever it stands."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import re

@@ -1,7 +1,5 @@
 """The page of a run as people use it: in Chromium, opened from a file, by mouse, keyboard and ear."""
 
-from __future__ import annotations
-
 import pytest
 from selenium.webdriver import ActionChains, Chrome, Keys
 from selenium.webdriver.common.by import By

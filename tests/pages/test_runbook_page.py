@@ -1,7 +1,5 @@
 """The page of a runbook in a browser."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The diagrams show the cables and names of a site, and a run's summary leads with its worst effect."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.engine.runner.predict import predict

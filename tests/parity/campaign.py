@@ -4,8 +4,6 @@ A parting must be confirmed: the lab runs again with nothing beside it, and the 
 What this machine spoilt says nothing and is told as such. Nothing is asserted or printed here.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections import deque
 from collections.abc import Iterable, Iterator

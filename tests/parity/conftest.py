@@ -1,7 +1,5 @@
 """Parity needs a host that can hold labs: where it cannot, its tests are skipped with the cure."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.engine.netns import NetnsBackend

@@ -8,8 +8,6 @@ A fact is a line of a table, a querier, a mode, or how often a receiver gets a s
 value that changes at times. Nothing is asserted here.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
@@ -17,7 +15,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import pairwise
 from random import Random
-from typing import TypeVar
 
 from _mcast.analysis.comparison.tables import groups_of_bridges
 from _mcast.analysis.observations.history import History
@@ -50,7 +47,6 @@ _OPEN_VSWITCH_S = 5.0
 _LATE_TIMERS = 0.125
 """Linux bridge timers fire up to an eighth of their interval late (docs/internals/kernel-quirks.md)."""
 
-Shuffled = TypeVar("Shuffled")
 Value = str | int | bool | None
 Course = list[tuple[float, Value]]
 """The times at which a fact took a value, in their order. Before the first one it is None."""
@@ -111,7 +107,7 @@ def partings(plan: Plan, lab: Iterable[Record], *, seeds: int = SEEDS) -> tuple[
 def _joining_in_another_order(plan: Plan, chance: Random) -> Plan:
     """The plan with another seed, whose hosts start and join in another order, as in a lab."""
 
-    def shuffled(found: tuple[Shuffled, ...]) -> tuple[Shuffled, ...]:
+    def shuffled[Shuffled](found: tuple[Shuffled, ...]) -> tuple[Shuffled, ...]:
         return tuple(chance.sample(found, len(found)))
 
     streams = (replace(stream, receivers=shuffled(stream.receivers)) for stream in plan.streams)

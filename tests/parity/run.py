@@ -5,8 +5,6 @@ DIR/results.txt, and goes on. Begun again with the same folder it leaves out the
 runs those again that the machine spoilt; ``--again`` runs all.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -4,8 +4,6 @@ A few seeds run by default, and ``PARITY_SEEDS=0-999`` runs more. Each scenario 
 a past mismatch, and always runs.
 """
 
-from __future__ import annotations
-
 import os
 from functools import cache
 from pathlib import Path

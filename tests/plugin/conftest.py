@@ -1,7 +1,5 @@
 """Projects for ``pytester`` whose scenarios run on fakes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

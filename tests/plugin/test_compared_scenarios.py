@@ -1,7 +1,5 @@
 """``pytest --harness-compare``: every item runs on two backends, and fails where they part."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

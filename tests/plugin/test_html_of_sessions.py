@@ -1,7 +1,5 @@
 """``pytest --harness-html``: one page of the session's scenarios, also from workers of xdist."""
 
-from __future__ import annotations
-
 import pytest
 
 pytest_plugins = "pytester"

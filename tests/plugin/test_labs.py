@@ -1,7 +1,5 @@
 """The command and the plugin with real labs: what is built, and what is left when it ends badly."""
 
-from __future__ import annotations
-
 import json
 import os
 import select

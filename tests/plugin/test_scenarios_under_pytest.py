@@ -1,7 +1,5 @@
 """The plugin as a user meets it: whole pytest runs, with a backend that needs no kernel."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """``pytest --harness-shard``: three sessions run what one would, also with workers of xdist."""
 
-from __future__ import annotations
-
 import json
 import sys
 import xml.etree.ElementTree as ET

@@ -1,7 +1,5 @@
 """The property: an edit changes the parsed result, is marked as unsupported, or is listed as irrelevant."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterable, Iterator

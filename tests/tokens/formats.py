@@ -1,7 +1,5 @@
 """The formats under test, each with its samples and a function that returns the parsed result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from functools import cache, partial

@@ -5,8 +5,6 @@ storing it. The seeded edits rarely find such a place: they draw one replacement
 only one token. These edits try every alternative, also after replacing a list with ``all`` or ``none``.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

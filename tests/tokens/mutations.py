@@ -1,7 +1,5 @@
 """Seeded edits that change, add or remove a token in one line of a sample."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Escape sequences and control characters in untrusted text do not reach the terminal."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

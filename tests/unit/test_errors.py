@@ -1,7 +1,5 @@
 """Errors cross from a lab's process to its parent whole, whatever their constructors take."""
 
-from __future__ import annotations
-
 import errno
 import pickle
 from pathlib import Path

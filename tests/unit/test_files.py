@@ -1,7 +1,5 @@
 """Atomic file output, against real files and real failures of the kernel."""
 
-from __future__ import annotations
-
 import errno
 import os
 import resource

@@ -12,13 +12,13 @@ REAL = ("bash", "dirname", "env", "ln", "mkdir")
 APT_GET = """#!/usr/bin/env bash
 echo "apt-get $*" >>"$NOTES"
 if [ -n "${INTERRUPT:-}" ] && [ "$1" != update ]; then kill -INT 0; fi
-if [ "${*: -1}" = python3 ]; then ln -s "$BIN/interpreter" "$BIN/python3"; fi
 """
 DPKG = """#!/bin/sh
 echo "dpkg $* with $(command -v deb-systemd-helper)" >>"$NOTES"
 """
 INTERPRETER = """#!/usr/bin/env bash
 echo "python3 $1 $2" >>"$NOTES"
+if [[ $2 == *realpath* ]]; then echo "$BIN/interpreter"; fi
 if [ "$2" = venv ]; then mkdir -p "$4/bin"; ln -s "$BIN/interpreter" "$4/bin/python"; fi
 """
 
@@ -51,17 +51,17 @@ def set_up(folder, python, user, *options, **variables):
     return ran, notes.read_text(encoding="utf-8").splitlines()
 
 
-def test_root_installs_python_and_system_packages(tmp_path):
-    ran, notes = set_up(tmp_path, "python3", user=0)
+def test_root_installs_the_system_packages(tmp_path):
+    ran, notes = set_up(tmp_path, "interpreter", user=0)
     assert (ran.returncode, ran.stderr) == (0, "")
-    assert notes[0] == "apt-get update -qq"
-    assert notes[1].endswith(" python3")
-    assert "nftables" in next(note for note in notes[2:] if note.startswith("apt-get")).split()
+    update, installation = (note for note in notes if note.startswith("apt-get"))
+    assert update == "apt-get update -qq"
+    assert "nftables" in installation.split()
     assert notes[-2:] == ["python3 -m pip", "python3 -m compileall"]
 
 
 def test_packages_are_listed_and_installed_without_their_services(tmp_path):
-    ran, notes = set_up(tmp_path, "python3", user=0)
+    ran, notes = set_up(tmp_path, "interpreter", user=0)
     listed = [line.rpartition(": ")[2] for line in ran.stdout.splitlines() if "these packages" in line]
     installations = [note for note in notes if " install " in note]
     assert listed == [note.partition("--no-install-recommends ")[2] for note in installations]
@@ -79,9 +79,10 @@ def test_set_up_for_the_scenarios_leaves_out_the_packages_of_the_tests(tmp_path)
 
 
 def test_ctrl_c_configures_unpacked_packages_without_services_and_stops(tmp_path):
-    ran, notes = set_up(tmp_path, "python3", user=0, INTERRUPT="yes")
+    ran, notes = set_up(tmp_path, "interpreter", user=0, INTERRUPT="yes")
     assert ran.returncode == 130
-    assert notes[2:] == [f"dpkg --configure --pending with {WRAPPERS}/deb-systemd-helper"]
+    assert " install " in notes[-2]
+    assert notes[-1] == f"dpkg --configure --pending with {WRAPPERS}/deb-systemd-helper"
 
 
 def test_an_ordinary_user_installs_nothing_and_gets_the_command(tmp_path):
@@ -91,11 +92,11 @@ def test_an_ordinary_user_installs_nothing_and_gets_the_command(tmp_path):
     assert "; fix: sudo .ci/install mininet\n" in ran.stderr
 
 
-@pytest.mark.parametrize(("python", "user"), [("python3", 1000), ("python3.99", 0)])
-def test_uninstallable_requirement_is_reported_with_hint(tmp_path, python, user):
-    ran, notes = set_up(tmp_path, python, user)
+@pytest.mark.parametrize("python", ["python3", "/bin/false"], ids=["missing", "too old"])
+def test_unusable_python_is_reported_before_any_installation(tmp_path, python):
+    ran, notes = set_up(tmp_path, python, user=0)
     assert ran.returncode == 1
-    assert ran.stderr == f"set-up: {python} is missing; fix: apt-get install python3 python3-venv\n"
+    assert ran.stderr.startswith(f"set-up: {python} is missing or older than Python 3.15; fix: ")
     assert notes == []
 
 

@@ -1,7 +1,5 @@
 """A scenario that exercises the measured values, and the comparison of its prediction with a real run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 

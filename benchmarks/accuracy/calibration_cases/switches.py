@@ -4,8 +4,6 @@ Nothing here uses the harness. The expected values follow from ip-link(8), bridg
 ovs-vswitchd.conf.db(5). Every switch is built in a new network namespace.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import subprocess

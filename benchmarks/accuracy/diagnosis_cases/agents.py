@@ -89,7 +89,7 @@ def shrink_buffers(pid: str, port: str) -> None:
     for name in os.listdir(f"/proc/{pid}/fd"):  # noqa: PTH208
         try:
             copy = socket.socket(fileno=libc.syscall(pidfd_getfd, process, int(name), 0))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue
         if copy.family == socket.AF_INET and copy.getsockname()[1] == int(port):
             copy.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)

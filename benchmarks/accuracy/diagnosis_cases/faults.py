@@ -4,8 +4,6 @@ The accepted causes were chosen from their titles before any lab was diagnosed. 
 fault and returns the names of which a diagnosis must mention at least one to have located it.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 import time

@@ -1,7 +1,5 @@
 """Write the configuration files and the firewall rules of a node."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from benchmarks.accuracy.diagnosis_cases.sites import Card, Host, Site

@@ -5,8 +5,6 @@ with it. The switches are in the caller's network namespace. Each VLAN of a swit
 a trunk is one veth pair per VLAN, which works on kernels without 802.1Q.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Run one case, verify it from corosync's own status and logs, and collect the evidence."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

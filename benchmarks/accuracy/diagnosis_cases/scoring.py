@@ -1,7 +1,5 @@
 """Compare diagnoses with the injected faults."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess
@@ -53,7 +51,7 @@ def diagnose(folder: Path) -> dict[str, Any]:
     try:
         result = subprocess.run(command, cwd=inputs, capture_output=True, timeout=_TIMEOUT_S, check=False)
         return json.loads(result.stdout) | {"exit_code": result.returncode}
-    except (subprocess.TimeoutExpired, json.JSONDecodeError):
+    except subprocess.TimeoutExpired, json.JSONDecodeError:
         return {}
 
 

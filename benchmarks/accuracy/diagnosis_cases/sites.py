@@ -1,7 +1,5 @@
 """Generate a site: its nodes, switches, cables and corosync settings."""
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import dataclass, field
 from random import Random

@@ -1,7 +1,5 @@
 """Write the running configuration and the LLDP table of a switch in its vendor's syntax."""
 
-from __future__ import annotations
-
 import re
 
 from benchmarks.accuracy.diagnosis_cases.sites import Port, Site, Switch

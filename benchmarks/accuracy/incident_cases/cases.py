@@ -1,7 +1,5 @@
 """Derive a site and the trigger of its incident from a seed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from random import Random
 

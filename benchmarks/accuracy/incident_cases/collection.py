@@ -1,7 +1,5 @@
 """Give a node the files and programs of its distribution, and run ``mcast collect`` on it."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

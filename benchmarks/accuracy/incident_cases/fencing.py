@@ -4,8 +4,6 @@ With Proxmox VE, a watchdog resets a node 60 s after it has lost quorum. With Pa
 quorum resets the peers that have left its ring.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Corosync's lines are real. The other lines come from messages.toml, at the times
 incident is moved hours before the collection, and the first start of the cluster days before the incident.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

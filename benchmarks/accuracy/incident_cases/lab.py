@@ -3,8 +3,6 @@
 Nothing here waits. Delayed actions are queued, and ``run_due_actions`` runs them.
 """
 
-from __future__ import annotations
-
 import sched
 import time
 from collections import defaultdict

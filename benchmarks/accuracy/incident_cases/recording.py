@@ -1,7 +1,5 @@
 """Run an incident in a lab, and derive the ground truth from corosync's own log."""
 
-from __future__ import annotations
-
 import re
 import time
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Apply a remedy from the JSON output of the diagnosis to a case, and fire the same trigger again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from benchmarks.accuracy.diagnosis_cases.sites import Card, Host, Network, Switch

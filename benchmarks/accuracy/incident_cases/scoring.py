@@ -10,8 +10,6 @@ if the lab had one. The scenario is read without the product's parser, and is no
 A probable cause is *wrong* unless it describes the trigger on the right device, or one of its effects.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A folder contains the archives and switch files in ``input``, each node's comple
 the product's files in ``output``, and ``truth.json``, ``record.json``, ``answer.json`` and ``healing.json``.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import tarfile

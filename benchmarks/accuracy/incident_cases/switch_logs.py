@@ -1,7 +1,5 @@
 """Write the configuration and the log of each switch, as an administrator would save them."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from random import Random
 from zoneinfo import ZoneInfo

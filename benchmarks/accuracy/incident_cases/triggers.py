@@ -1,7 +1,5 @@
 """Make the trigger of a case happen in its lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from benchmarks.accuracy.diagnosis_cases.lab import AGENT, shell

@@ -1,7 +1,5 @@
 """The modules that can be mutated, and the tests that should detect their mutants."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import product

@@ -1,7 +1,5 @@
 """Compile a module with all of its mutants, so that a process can activate one without another import."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import re

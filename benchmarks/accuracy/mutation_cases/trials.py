@@ -1,7 +1,5 @@
 """A pytest plugin that runs the tests once, and then tests each mutant in a fork of the session."""
 
-from __future__ import annotations
-
 import gc
 import os
 import signal

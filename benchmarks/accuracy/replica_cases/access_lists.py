@@ -1,7 +1,5 @@
 """Translate the entries of an extended IPv4 access list into nftables rules."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv4Network
 
 _VERDICTS = {"permit": "return", "deny": "drop"}

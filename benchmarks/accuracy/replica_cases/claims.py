@@ -1,7 +1,5 @@
 """Read the causes of a diagnosis, whether rules, the model, an experiment or an injected fault found them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Check, without the product's parser, that a saved scenario expects the recorded outage and its end."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

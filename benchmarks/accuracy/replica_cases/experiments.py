@@ -1,7 +1,5 @@
 """Let corosync sort random changes into harmful and harmless ones, and record the resulting lab."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -1,7 +1,5 @@
 """Random commands that follow the syntax in nft(8), iptables(8), iptables-extensions(8) and ipset(8)."""
 
-from __future__ import annotations
-
 from benchmarks.accuracy.replica_cases.values import Production, Values, join
 
 _IP_HOOKS = "prerouting input input forward output output postrouting"

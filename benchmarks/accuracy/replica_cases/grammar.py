@@ -3,8 +3,6 @@
 The productions do not know which commands are harmful. Most are not, and the kernel rejects some.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Rebuild a recorded lab, and run the commands of a fix in it exactly as they were printed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

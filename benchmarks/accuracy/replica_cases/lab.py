@@ -3,8 +3,6 @@
 The caller must be the first process of a PID namespace or of a kernel, so that every lab ends with it.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import re

@@ -5,8 +5,6 @@ identifies the fault if it also describes its mechanism, or describes only the l
 another mechanism at the right place identifies nothing, unless it is presented as an injected hypothesis.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 As with the grammar, corosync decides whether a drawn fault causes an outage.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_network

@@ -1,7 +1,5 @@
 """Decide which kind of fault a seed gets, and draw a site in which that fault can occur."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from itertools import count

@@ -6,8 +6,6 @@ counts, so a cause that describes a harmless change earns nothing for resembling
 The module ``locations`` has the rules for faults outside the nodes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

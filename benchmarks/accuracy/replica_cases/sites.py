@@ -1,7 +1,5 @@
 """Derive a healthy cluster from a seed: its networks, its interfaces and its files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from ipaddress import IPv4Network, IPv6Network, ip_network

@@ -4,8 +4,6 @@ A folder contains the archives and switch configurations in ``input``, the saved
 ``truth.json``, ``answer.json``, ``replay.json`` and ``healing.json``.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

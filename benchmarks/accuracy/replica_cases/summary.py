@@ -1,7 +1,5 @@
 """Format the scores of the cases, and compare them with the targets."""
 
-from __future__ import annotations
-
 import statistics
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Interpret configuration commands on the state of a switch. Both faults and fixes are entered this way."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

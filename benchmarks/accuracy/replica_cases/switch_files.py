@@ -1,7 +1,5 @@
 """Write the running configuration of a switch in the syntax of Cisco IOS, Cisco NX-OS or Arista EOS."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from ipaddress import ip_interface
 

@@ -1,7 +1,5 @@
 """The configured state of a site's switches, from which both the lab and the written configuration follow."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 

@@ -1,7 +1,5 @@
 """A firewall change on several nodes, which tracked connections hide until a node restarts."""
 
-from __future__ import annotations
-
 from random import Random
 
 from benchmarks.accuracy.replica_cases.sites import Site

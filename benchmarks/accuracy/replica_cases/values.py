@@ -1,16 +1,12 @@
 """The terminal symbols of the grammar: addresses, ports and interfaces, partly taken from the site."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from ipaddress import ip_network
 from random import Random
-from typing import TypeVar
 
 from benchmarks.accuracy.replica_cases.sites import Site
 
-Item = TypeVar("Item")
 Identifier = Sequence[str]
 """Terms that together distinguish a changed object from the other objects of its class."""
 
@@ -59,7 +55,7 @@ class Values:
         self.own_address = self.network.address(node)
         self.interface = self.network.devices[-1]
 
-    def pick(self, *options: Item) -> Item:
+    def pick[Item](self, *options: Item) -> Item:
         return self.rng.choice(options)
 
     def word(self, words: str) -> str:
@@ -71,7 +67,7 @@ class Values:
     def maybe(self, text: str, probability: float = 0.3) -> str:
         return text if self.chance(probability) else ""
 
-    def some(self, options: Iterable[Item], counts: Sequence[int]) -> list[Item]:
+    def some[Item](self, options: Iterable[Item], counts: Sequence[int]) -> list[Item]:
         """Return a selection in the original order. Its size is one of the counts."""
         items = list(options)
         indexes = self.rng.sample(range(len(items)), min(self.rng.choice(counts), len(items)))

@@ -5,8 +5,6 @@ VLAN, which works on kernels without 802.1Q. Frames are dropped with nftables, s
 reveals the loss.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from random import Random
 

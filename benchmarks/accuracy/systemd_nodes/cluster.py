@@ -1,7 +1,5 @@
 """Operate the hosts of a generated site as an administrator would."""
 
-from __future__ import annotations
-
 import secrets
 import shlex
 import time

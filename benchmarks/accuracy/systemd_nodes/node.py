@@ -1,7 +1,5 @@
 """A Debian host with systemd as its first process, and with files that survive a reboot."""
 
-from __future__ import annotations
-
 import shlex
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """Generate a healthy cluster, carry out its planned work, and collect it."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Run a lab in separate namespaces and a separate cgroup, and remove both afterwards."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -9,8 +9,6 @@ With random loss, two runs of the same program differ, so several runs of each a
 ``compare_random``.
 """
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Iterable, Iterator, Sequence

@@ -5,8 +5,6 @@ quorum device use a separate switch, sw3. The configuration is embedded as text,
 harness each interpret it themselves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from random import Random

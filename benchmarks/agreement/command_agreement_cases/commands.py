@@ -1,7 +1,5 @@
 """Run the three commands on a case, and extract their statements about the end state."""
 
-from __future__ import annotations
-
 import os
 import traceback
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """The record of a case, and the summary of many records."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

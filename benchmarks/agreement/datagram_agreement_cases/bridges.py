@@ -1,7 +1,5 @@
 """Draw a Linux bridge with settings other than the defaults, and with several members behind one port."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 

@@ -4,8 +4,6 @@ The model and a lab share the planner. The reference therefore gets another desc
 or fault, so that a wrong plan shows as a difference.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from .drafts import GROUPS, Pair, Section, TimedStep, as_timeline, scenario

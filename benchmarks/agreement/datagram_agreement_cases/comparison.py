@@ -1,7 +1,5 @@
 """Record the datagrams that the reference delivers, and review the model's claims about them."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, replace
 from enum import StrEnum

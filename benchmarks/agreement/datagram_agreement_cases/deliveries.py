@@ -1,7 +1,5 @@
 """The datagrams that a run has delivered, and the periods in which two runs differ or agree."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

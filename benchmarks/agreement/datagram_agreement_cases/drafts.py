@@ -1,7 +1,5 @@
 """The parts that all families of scenarios share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Draw a fast stream that is fragmented or crosses a VXLAN, and one limit on its frames."""
 
-from __future__ import annotations
-
 from random import Random
 
 from .drafts import GROUPS, Pair, Section, scenario

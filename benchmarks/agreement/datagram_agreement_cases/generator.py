@@ -1,7 +1,5 @@
 """Select the family of a seed, and write its scenarios."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random

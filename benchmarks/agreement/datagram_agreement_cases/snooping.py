@@ -4,8 +4,6 @@ Each run lasts long enough for the querier and membership timeouts to expire. A 
 erases memberships, so that the deliveries reveal the time of the next query.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from itertools import pairwise
 from random import Random

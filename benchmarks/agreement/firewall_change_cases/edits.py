@@ -1,7 +1,5 @@
 """Random edits of a rule set. No edit has a label, because the kernel decides what it does."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 

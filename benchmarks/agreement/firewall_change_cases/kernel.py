@@ -1,7 +1,5 @@
 """Load a rule set in a new network namespace, and find the packets that the kernel lets through."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import json

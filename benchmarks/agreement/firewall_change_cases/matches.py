@@ -1,7 +1,5 @@
 """Random matches in the syntax of iptables-extensions(8) and nft(8), with hints for packets that hit them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from ipaddress import ip_network

@@ -1,7 +1,5 @@
 """The test host's addresses, and random packets to, from and through that host."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

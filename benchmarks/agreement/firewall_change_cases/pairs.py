@@ -1,7 +1,5 @@
 """Pairs of rule sets, with the kernel's verdict on the change from the first to the second."""
 
-from __future__ import annotations
-
 import copy
 import itertools
 from collections.abc import Iterator

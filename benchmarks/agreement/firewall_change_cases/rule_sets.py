@@ -1,7 +1,5 @@
 """Random rule sets, and their text as input for ``iptables-restore`` or ``nft -f``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from random import Random

@@ -1,7 +1,5 @@
 """Record the verdicts of the reference, and compare those of the model with them."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, replace
 from enum import StrEnum

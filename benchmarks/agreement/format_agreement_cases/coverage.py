@@ -4,8 +4,6 @@ A key is named after the section class that defines it, as in ``hosts.Forge.ever
 sections inherit, such as ``snooping`` for switches, VLANs and steps, therefore counts once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 from pathlib import Path

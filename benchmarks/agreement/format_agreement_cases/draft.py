@@ -1,7 +1,5 @@
 """A scenario under construction, and the helpers that draw its values."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Most come with their opposite, so that one of the two passes whatever happens. T
 each change, because the manual does not promise the exact time at which a change takes effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 

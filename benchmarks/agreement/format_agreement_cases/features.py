@@ -1,7 +1,5 @@
 """Settings and faults that can be added to any network."""
 
-from __future__ import annotations
-
 from .draft import GROUP6, ON_OFF, PORT, Draft, Section
 from .filters import draw_firewall
 

@@ -4,8 +4,6 @@
 scenario reach a filter at all.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from .draft import PORT, Draft, Section, pick

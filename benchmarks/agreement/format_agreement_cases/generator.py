@@ -5,8 +5,6 @@ decides: an invalid expectation is removed, and any other error causes a new att
 network. A seed can therefore yield another scenario after the validation has changed.
 """
 
-from __future__ import annotations
-
 import copy
 from dataclasses import dataclass
 from pathlib import Path

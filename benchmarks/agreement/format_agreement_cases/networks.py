@@ -1,7 +1,5 @@
 """The networks of the cases. The first three come from the generators of the narrower comparisons."""
 
-from __future__ import annotations
-
 import json
 from itertools import product
 from random import Random

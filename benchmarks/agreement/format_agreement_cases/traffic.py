@@ -1,7 +1,5 @@
 """The traffic of a case: streams, probe tools or a cluster."""
 
-from __future__ import annotations
-
 from .draft import ON_OFF, PORT, Draft, Section
 
 _SIZES = (64, 1400, 1472, 3000, 20000)

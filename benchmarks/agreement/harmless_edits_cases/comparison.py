@@ -1,7 +1,5 @@
 """Run a scenario with and without harmless edits, and find the strict passes that become failures."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path

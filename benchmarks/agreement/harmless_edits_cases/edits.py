@@ -1,7 +1,5 @@
 """Edits that should not change the result of a scenario. Each returns the keys to merge over a variant."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable
 from random import Random

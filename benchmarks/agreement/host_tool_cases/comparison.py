@@ -1,7 +1,5 @@
 """Measure generated hosts, and compare them with the model's prediction."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterator, Sequence

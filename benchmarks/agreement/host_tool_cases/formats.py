@@ -1,7 +1,5 @@
 """Write generated interfaces in the format of each tool. An option that a format lacks is left out."""
 
-from __future__ import annotations
-
 import yaml
 
 from _mcast_site.model.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS, ValueType

@@ -3,8 +3,6 @@
 Every name contains the seed, so that one run of a tool can apply the files of many hosts.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 

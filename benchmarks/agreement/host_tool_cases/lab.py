@@ -1,7 +1,5 @@
 """Apply the files of many hosts with one real tool. This module runs in the kernel of the runbook lab."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import time

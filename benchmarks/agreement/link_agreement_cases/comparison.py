@@ -12,8 +12,6 @@ carries a flow is arbitrary, so the flows are combined: the outages are the time
 which every flow loses its datagram. With random loss, only the combined verdict for the phase is compared.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

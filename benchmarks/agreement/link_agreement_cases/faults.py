@@ -4,8 +4,6 @@ A phase lasts from one step to the next. Most phases outlast every timer that th
 end earlier, which tests the timers that should not expire.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from enum import Enum, auto

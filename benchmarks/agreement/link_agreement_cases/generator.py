@@ -1,7 +1,5 @@
 """Combine a network, a timeline and a cluster into a case, and write its scenario."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Generate a network with one bonded host, and describe the host with ``bond`` or with ``linux`` commands."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from random import Random
 from typing import Any

@@ -4,8 +4,6 @@ FOLDER contains the folders "old" and "new", and receives the nodes' logs. The o
 JSON. This must be the first process of new PID, mount and network namespaces, so that the lab ends with it.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -4,8 +4,6 @@ A bond or VLAN interface is a single veth device. Its cable is a bridge with two
 alone would report an oversized frame to the sender, whereas a real switch drops it silently.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

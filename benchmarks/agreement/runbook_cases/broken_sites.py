@@ -1,7 +1,5 @@
 """Collect evidence from a broken site, and repair it with a runbook. This module runs in the guest."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Faults that make a step ineffective although its commands succeed. ``follow`` runs in the guest."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

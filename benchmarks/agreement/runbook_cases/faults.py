@@ -1,7 +1,5 @@
 """The model-labelled faults in configuration files that repairs.py builds into its labs."""
 
-from __future__ import annotations
-
 import shutil
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Follow a runbook in the lab, as an operator who pastes each block would. This module runs in the guest."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Collection, Iterator

@@ -3,8 +3,6 @@
 The name of each case starts with "further-".
 """
 
-from __future__ import annotations
-
 from benchmarks.agreement.runbook_cases.faults import Fault, own_corosync_conf
 from support.changes.rollouts import layouts
 from support.changes.rollouts.edits import Edit, append, insert_after, insert_before, replace

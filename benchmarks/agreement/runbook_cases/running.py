@@ -1,7 +1,5 @@
 """The options, the result folders and the calls of ``mcast`` that both benchmarks share."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import subprocess

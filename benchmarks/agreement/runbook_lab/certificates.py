@@ -1,7 +1,5 @@
 """Create the certificates of a quorum device with the real tools, as corosync-qdevice(8) describes."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Read and write corosync.conf as nested dictionaries."""
 
-from __future__ import annotations
-
 from typing import Any
 
 Section = dict[str, Any]

@@ -1,7 +1,5 @@
 """The guest's part of ``python -m benchmarks.agreement.runbook_lab``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from benchmarks.agreement.runbook_lab import system

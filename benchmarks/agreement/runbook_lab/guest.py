@@ -1,7 +1,5 @@
 """The init process of the guest kernel. It runs the job in the folder that its argument names."""
 
-from __future__ import annotations
-
 import ctypes
 import json
 import os

@@ -1,7 +1,5 @@
 """A node with the services that its files call for, and with corosync's view of the cluster."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import time

@@ -1,7 +1,5 @@
 """Boot a User Mode Linux kernel in virtual time, and call one function in it."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -71,7 +69,7 @@ def _boot(output: Path) -> None:
             "con=null",
             "con0=null,fd:1",
             "initcall_blacklist=dp_init",
-            "init=/usr/bin/python3",
+            f"init={Path(sys.executable).resolve()}",
             f"PYTHONPATH={REPOSITORY}",
             "PATH=/usr/sbin:/usr/bin",
             "--",

@@ -1,7 +1,5 @@
 """A host with separate namespaces, and with private /etc, /run, /var, /tmp and /root."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 import subprocess

@@ -6,8 +6,6 @@ the first adapters of all hosts share an unmanaged switch, and so do the second 
 is connected to ens1f1 of the next host.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Record the state of a site in a comparable form, and test the health of its cluster."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

@@ -1,7 +1,5 @@
 """System calls, processes and the transcript of the guest kernel."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import select

@@ -1,7 +1,5 @@
 """The rows of the benchmark: each feature with its input, and the shell command of each interface."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """One scenario for each feature. In each function, the work is proportional to ``scale``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 Data = dict[str, Any]

@@ -4,8 +4,6 @@ All bridges share one namespace. Names are not validated, no tables are maintain
 up afterwards.
 """
 
-from __future__ import annotations
-
 import os
 from ipaddress import IPv4Address, IPv4Interface
 

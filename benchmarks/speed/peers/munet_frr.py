@@ -6,8 +6,6 @@ The network, the configuration and the stream are those of examples/frr. The cal
 new network, mount and PID namespaces, because munet mounts file systems and searches /proc for its processes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -6,8 +6,6 @@ each frame. Repeated messages use the state machines' fast paths, as they do in 
 produces no records and sends no datagrams.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Generator, Iterable
 from random import Random
@@ -37,7 +35,7 @@ class Device:
         self.planned: list[float] = []
         env.process(self.live())
 
-    def live(self) -> Generator[simpy.Event, Any, None]:
+    def live(self) -> Generator[simpy.Event, Any]:
         while True:
             yield self.wake
             self.wake = self.env.event()

@@ -1,7 +1,5 @@
 """Explain why a datagram was or was not delivered, from a prediction or from the records of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

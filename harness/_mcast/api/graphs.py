@@ -4,8 +4,6 @@ Each device is a graph node with the attribute ``kind``, and each link is an edg
 the keys that a scenario file has for that device or link.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping
 from itertools import count, takewhile
 from typing import TYPE_CHECKING, Any, cast

@@ -1,7 +1,5 @@
 """Provide the diagnosis of host state to the runs that may need it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING

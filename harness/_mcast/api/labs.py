@@ -1,28 +1,23 @@
 """Open a lab for the user's own test code."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial, wraps
-from typing import ParamSpec
 
 from ..testing import fixture
 from ..testing.fixture import Lab
 from ..testing.lab_hooks import LAB_HOOKS
 from .inspecting import DeferredInspector
 
-_Parameters = ParamSpec("_Parameters")
 
-
-def _for_users(
-    opener: Callable[_Parameters, AbstractContextManager[Lab]],
-) -> Callable[_Parameters, AbstractContextManager[Lab]]:
+def _for_users[**Parameters](
+    opener: Callable[Parameters, AbstractContextManager[Lab]],
+) -> Callable[Parameters, AbstractContextManager[Lab]]:
     """Add the diagnosis of hosts and the hook of pytest to a function that opens a lab."""
 
     @wraps(opener)
     @contextmanager
-    def open_for_user(*args: _Parameters.args, **kwargs: _Parameters.kwargs) -> Iterator[Lab]:
+    def open_for_user(*args: Parameters.args, **kwargs: Parameters.kwargs) -> Iterator[Lab]:
         __tracebackhide__ = True
         with LAB_HOOKS[-1](partial(opener, *args), kwargs) if LAB_HOOKS else opener(*args, **kwargs) as lab:
             lab._session.inspector = DeferredInspector()

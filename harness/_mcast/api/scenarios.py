@@ -1,7 +1,5 @@
 """Load a scenario from a file or from Python data, and predict or run it."""
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile
@@ -150,7 +148,7 @@ def _plan_and_variant(source: Source, seed: int | None) -> tuple[Plan, LoadedVar
     try:
         variant = load_scenario(source.file, source.variant)
         is_described = replace(build(variant), seed=source.seed, speed=source.speed) == source
-    except (ArgumentError, ScenarioError):
+    except ArgumentError, ScenarioError:
         is_described = False
     return plan_of(source, seed), variant if is_described else None
 

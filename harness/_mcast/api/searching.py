@@ -1,7 +1,5 @@
 """Search for faults that violate an invariant, and replay a saved schedule."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable

@@ -5,8 +5,6 @@ errors are reported without a traceback. Subcommands are imported on first use, 
 and this module contains none of their logic.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import sys
@@ -249,7 +247,7 @@ def execute(arguments: list[str] | None = None) -> ExitCode:
     except click.ClickException as error:
         error.show()
         return ExitCode.BAD_INPUT
-    except (KeyboardInterrupt, click.Abort):
+    except KeyboardInterrupt, click.Abort:
         click.echo("interrupted", err=True)
         return ExitCode.INTERRUPTED
     except HarnessError as error:
@@ -286,7 +284,7 @@ def _internal_error(kind: type[BaseException], error: BaseException, trace: Trac
                 file.write(text)
             click.echo(f"traceback: {path} (or set MCAST_DEBUG=1)", err=True)
         sys.stdout.flush()
-    except (OSError, HarnessError):  # the traceback could not be saved
+    except OSError, HarnessError:  # the traceback could not be saved
         click.echo(text, err=True)
     sys.stderr.flush()
     os._exit(ExitCode.INTERNAL)

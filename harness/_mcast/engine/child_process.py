@@ -1,7 +1,5 @@
 """Fork child processes. The namespaces that a function enters in a child vanish afterwards."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import signal
@@ -9,17 +7,15 @@ import sys
 import traceback
 import warnings
 from collections.abc import Callable
-from typing import NoReturn, TypeVar, cast
+from typing import NoReturn, cast
 
 from ..errors import LabError
-
-Value = TypeVar("Value")
 
 
 def fork() -> int:
     """Fork this process, even if it is multi-threaded, as a pytest-xdist worker is.
 
-    Python 3.12 warns about forking a multi-threaded process. This fork is safe because the child has only the
+    Python warns about forking a multi-threaded process. This fork is safe because the child has only the
     calling thread, uses no locks of other threads and exits through ``os._exit``.
     """
     with warnings.catch_warnings():
@@ -36,7 +32,7 @@ def close_all_but(*kept: int) -> None:
     os.closerange(first, os.sysconf("SC_OPEN_MAX"))
 
 
-def call_in_child(function: Callable[[], Value]) -> Value:
+def call_in_child[Value](function: Callable[[], Value]) -> Value:
     """Return the result of a function, which must be picklable. Raises LabError if the child crashes."""
     reader, writer = os.pipe()
     sys.stdout.flush()

@@ -4,8 +4,6 @@ Checks that modify kernel state run in a forked child that isolates itself first
 host and leave nothing behind. Each failed check includes a suggested fix and the features that it affects.
 """
 
-from __future__ import annotations
-
 import os
 import platform
 import shutil
@@ -47,7 +45,7 @@ _MANY_NODES = 1000
 _SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin"
 """Directories for administrative tools, which are often missing from an ordinary user's PATH."""
 _KEYRINGS = Path("/usr/share/keyrings")
-_PYTHON_FLOOR = (3, 11)
+_PYTHON_FLOOR = (3, 15)
 _PER_NAMESPACE_NETFILTER = (5, 3)
 """The first kernel version in which bridge-nf-call-iptables is per network namespace."""
 
@@ -90,7 +88,7 @@ def _system_checks() -> Iterator[Finding]:
         ok=sys.version_info >= _PYTHON_FLOOR,
         detail=platform.python_version(),
         needed=True,
-        cure="install Python 3.11 or later",
+        cure="install Python 3.15 or later",
         cost="no mcast command can run",
     )
 
@@ -202,7 +200,7 @@ def _kernel() -> tuple[int, ...]:
 def _number(path: str) -> int | None:
     try:
         return int(Path(path).read_text(encoding="ascii"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

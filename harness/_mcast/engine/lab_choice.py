@@ -3,8 +3,6 @@
 The choice depends only on the plans and on the capabilities of this host, and never on its load.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -211,7 +209,7 @@ def _support(plans: Sequence[Plan], name: str, *, is_test: bool) -> Support:
         for plan in plans:
             backend.check_tools(plan)
         return min(map(_support_in_virtual_time if name == VIRTUAL else _support_in_namespaces, plans))
-    except (HostError, LabError):
+    except HostError, LabError:
         return Support.UNAVAILABLE
 
 

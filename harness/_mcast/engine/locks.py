@@ -1,7 +1,5 @@
 """Advisory locks on folders. The operating system releases a lock when its last descriptor is closed."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import sys
@@ -60,6 +58,6 @@ def _lock(descriptor: int, *, shared: bool) -> bool:
             import msvcrt  # noqa: PLC0415  exists only on Windows
 
             msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
-    except (BlockingIOError, PermissionError):
+    except BlockingIOError, PermissionError:
         return False
     return True

@@ -1,7 +1,5 @@
 """Derive from the host checks whether this host is ready for each use of the harness."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from .host_checks import (

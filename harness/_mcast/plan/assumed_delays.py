@@ -1,7 +1,5 @@
 """Report the spanning tree settings that had to be assumed, if a plan depends on them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from ..assumptions import Assumption, AssumptionCode

@@ -5,8 +5,6 @@ individual planning stages are in the other modules of this package. Each stage 
 errors are raised together.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING

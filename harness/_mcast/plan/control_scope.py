@@ -4,8 +4,6 @@ A selection such as "members" or "all" can cover more hosts in a fault than in i
 confirm the fix with a failure on a host that the fix has left out.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

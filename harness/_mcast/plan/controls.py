@@ -1,7 +1,5 @@
 """Plan the control of a fix: a run of a fault variant with the duration and the expectations of the fix."""
 
-from __future__ import annotations
-
 from collections import abc
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

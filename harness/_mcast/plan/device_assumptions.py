@@ -1,7 +1,5 @@
 """Record, as assumptions, where the simulated connection to qnetd may differ from a real TCP connection."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from .path_firewalls import PathFirewalls

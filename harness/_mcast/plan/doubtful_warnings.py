@@ -1,7 +1,5 @@
 """Add warnings to a plan, and separate those that put a pass in doubt."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Record the limitations of fencing verdicts as assumptions, and warn about timers that conflict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ..assumptions import Assumption, AssumptionCode

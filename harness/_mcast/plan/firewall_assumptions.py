@@ -1,7 +1,5 @@
 """Assumptions about firewall rules that the model applies, although the real tools may reject them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import lru_cache
 

@@ -4,8 +4,6 @@ A fix is proved by two runs that differ only in its change. A fix that omits a s
 also differs from the fault in that omission, so its own run proves nothing about the fault.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from ..errors import ScenarioError

@@ -3,8 +3,6 @@
 The comparison uses the YAML trees after merging, so it shows the effect of a variant in the user's keys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 

@@ -1,7 +1,5 @@
 """Find the senders of a plan that fragment their datagrams, and the hosts that reassemble them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Record that a cached image may be older than the registry tag or the Debian suite that names it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ..assumptions import Assumption, AssumptionCode

@@ -1,7 +1,5 @@
 """Assumptions about rare modes of Linux bridges, bonds and hosts that the plan does not reproduce."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ..assumptions import Assumption, AssumptionCode

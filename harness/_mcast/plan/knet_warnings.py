@@ -1,7 +1,5 @@
 """Warns about kronosnet links whose path has a smaller MTU than their interfaces."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ..config.cluster import Transport

@@ -6,8 +6,6 @@ earlier steps that still matter, and the scenario is planned again. Interactive 
 scenario file therefore share the code for validation and for the reactions of spanning trees and bonds.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable

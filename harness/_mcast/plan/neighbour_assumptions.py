@@ -3,8 +3,6 @@
 Each becomes a conditional assumption, which a result lists if the run did not resolve neighbours.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ The lab and the first record of its run both call ``resolves_neighbours``, so th
 it with the plan that runs, because the speed can change after planning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import product
 

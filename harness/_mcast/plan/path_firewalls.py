@@ -1,7 +1,5 @@
 """Evaluate the firewalls on the path of a unicast packet that the model does not send itself."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import IPv6Interface
@@ -24,7 +22,7 @@ def host_verdict(plan: Plan, host: PlanHost, direction: Direction, packet: Packe
     try:
         firewall = HostFirewall.of(host.firewall, addresses)
         return FirewallVerdict(passes=True) if firewall is None else firewall.evaluate(direction, packet)
-    except (TooManyRulesError, UnsupportedRuleError):
+    except TooManyRulesError, UnsupportedRuleError:
         return _UNCERTAIN
 
 

@@ -5,8 +5,6 @@ an expectation that cannot fail. Warnings do not change the plan. Invalid input 
 instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 from pathlib import Path

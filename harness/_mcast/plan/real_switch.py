@@ -1,7 +1,5 @@
 """Replace one switch of a plan with a real switch, which the harness can neither configure nor inspect."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 

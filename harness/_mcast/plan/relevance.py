@@ -1,7 +1,5 @@
 """Separate the assumptions that can affect a plan's result from those that cannot."""
 
-from __future__ import annotations
-
 from ..assumptions import Assumption, AssumptionCode
 from .types.model import ActionKind, Cast, ExpectProgram, ExpectQueries, ExpectTables, Plan
 from .types.tools import PlanTool

@@ -4,8 +4,6 @@ A variant's list or scalar replaces the inherited value, although its author may
 can then pass because of what it has discarded. Nothing counts as lost if the author has evidently seen it.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from string import digits
 

@@ -1,7 +1,5 @@
 """Assumptions about routing and queriers, where the harness does not take the behaviour from Linux."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial

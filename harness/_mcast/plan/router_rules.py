@@ -3,8 +3,6 @@
 The model, the explanations and labs on a kernel without multicast routing share this evaluation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache

@@ -1,9 +1,6 @@
 """Decide whether the records of one run can be evaluated in place of another run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TypeVar
 
 from .types.bulk import PlanBulk
 from .types.model import (
@@ -22,7 +19,6 @@ from .types.model import (
 )
 from .types.tools import PlanTool
 
-_Traffic = TypeVar("_Traffic", PlanStream, PlanTool, PlanBulk)
 _RECORDED_ON_DEMAND = (ExpectConnections, ExpectProgram, ExpectQueries)
 """The expectations for which a lab makes additional observations."""
 _INDEPENDENT_OF_END = (ExpectCluster, ExpectDelivery, ExpectHeal, ExpectMatrix, ExpectSilence, ExpectStop)
@@ -60,7 +56,9 @@ def _shortened(recorded: Plan, wanted: Plan) -> Plan:
     )
 
 
-def _stopped_like(recorded: tuple[_Traffic, ...], wanted: tuple[_Traffic, ...]) -> tuple[_Traffic, ...]:
+def _stopped_like[Traffic: (PlanStream, PlanTool, PlanBulk)](
+    recorded: tuple[Traffic, ...], wanted: tuple[Traffic, ...]
+) -> tuple[Traffic, ...]:
     stops = {item.name: item.stop_s for item in wanted}
     return tuple(replace(item, stop_s=min(item.stop_s, stops.get(item.name, 0.0))) for item in recorded)
 

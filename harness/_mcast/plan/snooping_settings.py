@@ -1,7 +1,5 @@
 """List and vary the snooping configurations that occur during a run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

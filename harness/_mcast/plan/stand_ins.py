@@ -3,8 +3,6 @@
 The assumptions state where a substitute replaces a real protocol, and which cluster settings are ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

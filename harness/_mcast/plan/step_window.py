@@ -5,8 +5,6 @@ steps lead to the same state as all steps. The exceptions, such as impairments t
 actions. A shorter list of steps is therefore planned and compared before it replaces the longer list.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path

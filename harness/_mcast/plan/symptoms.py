@@ -1,7 +1,5 @@
 """Find the expectations of a fault that state its symptoms, and transfer them to the plan of a fix."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Find the traffic that a fix checks, and that is less demanding than in its fault."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from string import digits

@@ -3,8 +3,6 @@
 ``analysis.verdicts.defaults`` later selects the values that a verdict depends on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 

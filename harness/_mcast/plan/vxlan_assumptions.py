@@ -1,7 +1,5 @@
 """The assumption that a VXLAN without a ``port`` uses the standard port instead of the default of Linux."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ..assumptions import Assumption, AssumptionCode

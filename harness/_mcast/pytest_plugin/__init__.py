@@ -7,8 +7,6 @@ else is imported when a YAML file or a test with the fixture is collected. Other
 ``*.scenario.yaml`` files that belong to other tools, are not affected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Iterator
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from functools import partial
@@ -409,7 +407,7 @@ def _open_own_lab(item: pytest.Item, opener: Opener, given: dict[str, Any]) -> A
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     """Check the labs that a passing test has used. Their plugin may be registered only during the test."""
     __tracebackhide__ = True
     item.stash[IS_CALLED_KEY] = True

@@ -1,7 +1,5 @@
 """Decide whether a problem of this host skips a test or fails it."""
 
-from __future__ import annotations
-
 import pytest
 
 from ..errors import FOLDER_OPTION, HarnessError, HostError, WriteError

@@ -4,8 +4,6 @@ This plugin is registered only if the option is given. Each result is attached t
 data, so that results from xdist workers also reach the main process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import replace
 from pathlib import Path

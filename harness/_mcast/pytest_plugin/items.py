@@ -4,8 +4,6 @@ Collection reads files and resolves plans but builds no labs. An item's ID is ``
 ``backends.label`` names the backend. A failed item prints the terminal report instead of a traceback.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator
 from contextlib import suppress

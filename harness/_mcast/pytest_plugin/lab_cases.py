@@ -1,7 +1,5 @@
 """Repeat a Python test for its seeds and backends. This module imports only pytest, for a fast collection."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import product

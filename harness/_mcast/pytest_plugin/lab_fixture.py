@@ -1,7 +1,5 @@
 """The implementation of the ``mcast_lab`` fixture, which is imported only if a test uses it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial

@@ -1,7 +1,5 @@
 """Apply the ``--harness-*`` options to the lab of a Python test, or reject them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import partial
 from pathlib import Path

@@ -4,8 +4,6 @@ The result is stored in the test's run folder for ``mcast report``. It is also a
 reports, so that it reaches the HTML report and the shard record, even from an xdist worker.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re
@@ -80,7 +78,7 @@ class ResultRecorder:
         return self._attempts.setdefault(item.nodeid, _Attempt())
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_setup(self, item: pytest.Item) -> Generator[None, None, None]:
+    def pytest_runtest_setup(self, item: pytest.Item) -> Generator[None]:
         """Begin an attempt, and empty the test's run folder, so that no result of an earlier run remains."""
         __tracebackhide__ = True
         is_followed = controls_lab(item) or item.nodeid in self._attempts

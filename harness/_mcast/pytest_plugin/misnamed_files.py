@@ -1,7 +1,5 @@
 """Reject the scenarios that pytest would not run, because their files lack the suffix."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NoReturn
 

@@ -1,7 +1,5 @@
 """Recognise the scenario files that have no expectations, and only define the network of a Python test."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path

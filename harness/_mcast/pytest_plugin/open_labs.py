@@ -3,8 +3,6 @@
 A lab comes from the ``mcast_lab`` fixture or from ``open_lab``, and several tests may share it.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Generator, Iterator
 from contextlib import ExitStack, contextmanager, suppress
@@ -64,7 +62,7 @@ class OpenLabs:
         self._labs.append(followed)
         try:
             yield
-        except (Exception, pytest.fail.Exception):
+        except Exception, pytest.fail.Exception:
             self._hold(item.config, followed)  # the lab closes before pytest sees the failure
             raise
         finally:
@@ -153,13 +151,11 @@ class OpenLabs:
         return report
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_teardown(self) -> Generator[None, None, None]:
+    def pytest_runtest_teardown(self) -> Generator[None]:
         """Let the teardown of a fixture fail silently if it only uses a lab that has been left running."""
         __tracebackhide__ = True
-        try:
+        with suppress(LabHeldError):  # also within an exception group
             yield
-        except* LabHeldError:
-            pass
 
     def _used_by(self, item: pytest.Item) -> list[_FollowedLab]:
         for followed in self._labs:

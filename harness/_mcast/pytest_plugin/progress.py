@@ -1,7 +1,5 @@
 """Show the progress of slow work while pytest captures the output."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import nullcontext
 

@@ -1,7 +1,5 @@
 """The hooks that only sessions with ``--harness-real-switch`` need."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

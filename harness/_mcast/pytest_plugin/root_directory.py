@@ -4,8 +4,6 @@ pytest chooses that file before it knows the options of plugins, so it takes the
 for a test path if the path exists. This module is loaded into every pytest run, so it imports only pytest.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 from itertools import pairwise

@@ -4,8 +4,6 @@ Runs are queued in advance, and each test item waits for the result of its run. 
 collection and reporting. It is closed when the session ends for any reason.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -84,7 +82,7 @@ class Runner:
         run = self._keys.pop(key)
         try:
             outcome = self._runs.wait(run)
-        except (Exception, pytest.fail.Exception, pytest.skip.Exception):
+        except Exception, pytest.fail.Exception, pytest.skip.Exception:
             self._runs.cancel(run)
             raise
         if self._measured is not None:

@@ -1,7 +1,5 @@
 """The implementation of the ``mcast_search`` fixture, which is imported only if a test uses it."""
 
-from __future__ import annotations
-
 import shlex
 import time
 from collections.abc import Iterator

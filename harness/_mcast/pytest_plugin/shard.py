@@ -5,8 +5,6 @@ every shard runs them. The xdist controller passes the stored run durations to i
 workers compute the same partition.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Generator
 from typing import Any

@@ -3,8 +3,6 @@
 This module is loaded into every pytest run, so it imports only pytest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

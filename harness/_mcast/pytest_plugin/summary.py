@@ -3,8 +3,6 @@
 This module is loaded into every pytest run, so it imports other modules only if there is something to print.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import Any

@@ -4,8 +4,6 @@ The result of a scenario follows from its records. The result of a test that con
 stored in the lab's run folder.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The summary that opens the report of a run or of a support case."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -13,8 +13,6 @@ The rules that report a used value are estimates. Strict mode therefore also tri
 alone, unless the change is inert. Such a value becomes an assumption if it changes the verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from math import prod
@@ -231,7 +229,7 @@ class AlternativeSearch:
         if changes not in self._predicted:
             try:
                 self._predicted[changes] = self._evaluate(self._changed_profiles(changes))
-            except (ScenarioError, ValueError):
+            except ScenarioError, ValueError:
                 # For example, the scenario configures an IGMP version that the switch would not support.
                 self._predicted[changes] = _REJECTED
         return self._predicted[changes]
@@ -348,7 +346,7 @@ def with_alternatives(
             _revise_control(item, variant, plan, limit, batch, tries_all=item is proof)
             for item in outcome.review.controls
         )
-    except (HarnessError, KeyError):  # the model rejects the plan, or the file has changed
+    except HarnessError, KeyError:  # the model rejects the plan, or the file has changed
         return outcome
     for run in filter(None, (outcome, outcome.other)):
         store(found, run)

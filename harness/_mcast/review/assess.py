@@ -1,7 +1,5 @@
 """The entry points of the review. ``Outcome.exit_code`` then withholds a pass that has a counterexample."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 

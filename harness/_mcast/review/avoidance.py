@@ -1,7 +1,5 @@
 """Find the changes with which a fix may avoid its fault instead of repairing it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 

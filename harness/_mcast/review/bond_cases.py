@@ -3,8 +3,6 @@
 The planner decides how bonds react, so each other behaviour is planned again and then predicted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Apply all checks of the review to a run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 A split needs no separate kind: either some nodes lose their quorum, or it is a split brain.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the events in a cluster that the expectations of a passing run have missed."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace

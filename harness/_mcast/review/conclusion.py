@@ -1,7 +1,5 @@
 """Apply a review to the outcome of a run, and keep it in the run folder for later evaluations."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import asdict, replace
 from pathlib import Path

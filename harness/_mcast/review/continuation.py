@@ -3,8 +3,6 @@
 A run is continued at most once, and all checks of the review share the result.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cached_property
 

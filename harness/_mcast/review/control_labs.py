@@ -4,8 +4,6 @@ A control is evaluated on the records of its fault or of another control if that
 gets a separate lab, which starts beside its fix if the need for it is known in advance.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

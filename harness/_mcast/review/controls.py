@@ -3,8 +3,6 @@
 A control needs no other test, so its result is the same for any selection of tests, shard or worker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -3,8 +3,6 @@
 A finding that puts the pass in doubt is an assumption. Any other finding is only a warning.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 from dataclasses import replace

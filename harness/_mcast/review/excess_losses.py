@@ -1,7 +1,5 @@
 """Find a pass that expects a loss, although the run drops packets that a real network delivers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A missing querier is harmless on many switches, and a running querier does not h
 queries. The model therefore continues the run past the switches' timers, and shows whether delivery stops.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

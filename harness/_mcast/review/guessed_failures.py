@@ -1,7 +1,5 @@
 """Find out whether a run fails only because of the importer's guess about snooping."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.analysis.verdicts.model import Status

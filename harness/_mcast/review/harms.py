@@ -4,8 +4,6 @@ A harm lasts if it persists at the end of the continued run, or if it recurs aft
 functions here need no records. ``lasting_harm`` and ``cluster_harms`` obtain their arguments from a run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum

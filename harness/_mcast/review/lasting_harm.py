@@ -8,8 +8,6 @@ streams and its clusters work. Three cases are exempt:
 - The variant is not a fix, its expectations end explicitly, and the harm begins after the run.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

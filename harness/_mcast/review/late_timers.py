@@ -4,8 +4,6 @@ The kernel rounds a timer up to a granularity that grows with its interval (kern
 cover the default intervals of a bridge at 100 and 250 Hz.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

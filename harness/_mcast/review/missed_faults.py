@@ -1,7 +1,5 @@
 """Find faults that miss their target, such as a partition of an unused port or a failed standby link."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from dataclasses import replace
 from itertools import pairwise

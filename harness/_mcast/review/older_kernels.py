@@ -3,8 +3,6 @@
 The model follows Linux 7.2. Linux 6.1 and 6.12 omit the exponential encoding of the times in a query.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

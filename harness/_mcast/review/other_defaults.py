@@ -4,8 +4,6 @@ The defaults are varied one at a time, and only if the run has read them. Strict
 combinations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace

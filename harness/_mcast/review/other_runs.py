@@ -1,7 +1,5 @@
 """Search the model for another run of a scenario that contradicts its pass."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

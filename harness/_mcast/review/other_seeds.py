@@ -1,7 +1,5 @@
 """Find a seed with which the model fails a scenario that has passed."""
 
-from __future__ import annotations
-
 import math
 import shlex
 from collections.abc import Iterable, Iterator

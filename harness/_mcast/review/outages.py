@@ -3,8 +3,6 @@
 A fix may need time to take effect, so these outages are printed without withholding the pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.analysis.observations.history import History

@@ -5,8 +5,6 @@ in that run. Repetitions find such races, but multiply the CPU time. The default
 seeds only after a sign of a race, and only strict mode repeats every run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace

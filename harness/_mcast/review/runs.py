@@ -5,8 +5,6 @@ take milliseconds, and run in the current process when the caller waits for thei
 distinguish between labs and simulations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

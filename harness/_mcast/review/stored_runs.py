@@ -1,7 +1,5 @@
 """Load finished runs from plan.json and run.jsonl, and re-evaluate them without a lab."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

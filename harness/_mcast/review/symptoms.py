@@ -3,8 +3,6 @@
 Each expectation is evaluated for one host at a time, because a fix can repair some hosts and miss others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple

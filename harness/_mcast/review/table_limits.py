@@ -4,8 +4,6 @@ A bridge with a link-local address joins ff02::6a and its solicited-node group. 
 in the bridge's own table, but sends no reports for them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Repeat a run in the model with other settings, and write the command that does the same."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace

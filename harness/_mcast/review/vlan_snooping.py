@@ -3,8 +3,6 @@
 Such a bridge snoops per VLAN in a run, but ``mcast_vlan_snooping`` is off by default in the kernel.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -1,7 +1,5 @@
 """Differentiated services code points (RFC 2474), written as numbers or as their standard names."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import BeforeValidator, WithJsonSchema

@@ -6,8 +6,6 @@ result is never run. :class:`ValidationGaps` records the checks that have become
 that may only be a consequence of a removal are suppressed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -192,7 +190,7 @@ def _repaired(tree: Mapping, repair: _Repair) -> Mapping:
         rest = (
             without(tree, repair.path) if repair.put is None else _with_entry(tree, repair.path, repair.put)
         )
-    except (KeyError, IndexError):  # already removed with an enclosing part
+    except KeyError, IndexError:  # already removed with an enclosing part
         return tree
     if not isinstance(rest, Mapping):
         raise AssertionError("expected the transformed tree to be a mapping")

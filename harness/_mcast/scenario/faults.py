@@ -3,8 +3,6 @@
 Each scenario folder represents one cause of faults. No scenarios are run or evaluated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Format part of a file on one line in YAML flow style."""
 
-from __future__ import annotations
-
 import re
 from typing import assert_never
 

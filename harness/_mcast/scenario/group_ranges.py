@@ -1,7 +1,5 @@
 """Group prefixes as used in filters: ``239.192.3.20`` or ``239.192.0.0/16``."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import Annotated, Any
 

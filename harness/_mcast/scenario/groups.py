@@ -1,7 +1,5 @@
 """Parse the groups of a stream: a range, or a list of groups and ranges."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Annotated, Any
 

@@ -4,8 +4,6 @@ The functions serve code that refers to a scenario's values from outside the sce
 path of the file's keys, without the union tags that pydantic inserts into its error locations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from types import UnionType
 from typing import Annotated, Any, Union, get_args, get_origin

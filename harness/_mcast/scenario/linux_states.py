@@ -3,8 +3,6 @@
 The copied commands and files keep their file positions, so later errors point into the named state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from ..errors import Problem

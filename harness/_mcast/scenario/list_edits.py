@@ -5,8 +5,6 @@ appends the edits to the inherited list, and this module then applies each edit 
 The lists of a network are edited last, because they can also be inherited from a topology or a node group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 

@@ -4,8 +4,6 @@ This is the package's entry point for reading files. It validates only the struc
 during planning, which uses the positions in ``LoadedVariant.tree`` to report errors.
 """
 
-from __future__ import annotations
-
 from collections import abc
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The error message for a scenario path that does not exist."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from .file_names import SUFFIXES
@@ -20,7 +18,7 @@ def _suggestion(path: Path) -> str:
         entries = [
             entry for entry in path.parent.iterdir() if entry.name.endswith(_ENDINGS) or entry.is_dir()
         ]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
     # Names are compared without their endings, which would make all scenario files look alike.
     by_stem: dict[str, Path] = {}

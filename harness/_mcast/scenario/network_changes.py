@@ -1,7 +1,5 @@
 """Apply the ``configure`` steps of a scenario to its network, and list the values that they change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

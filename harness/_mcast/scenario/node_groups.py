@@ -3,8 +3,6 @@
 Such a group is replaced with one entry for each of its nodes, so the planner needs no rule for exceptions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address

@@ -13,8 +13,6 @@ The check applies to files discovered by ``pytest`` or by a command that is give
 explicitly to a command is always treated as a scenario.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Named traffic patterns with the default group, port, rate and TTL of known clusters and devices."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Literal

@@ -5,8 +5,6 @@
 required keys. In a variant, and in a network merged over a topology, null deletes the base's value.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import sys

@@ -1,7 +1,5 @@
 """The storm control setting: ``500/s``, ``{p3: 500/s}`` or off. A rate of ``0/s`` blocks all multicast."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any
 

@@ -1,10 +1,4 @@
-"""The base class of all scenario models.
-
-Modules that define models omit ``from __future__ import annotations``, because pydantic would have to compile
-each field's annotation from its text whenever a command starts.
-"""
-
-from __future__ import annotations
+"""The base class of all scenario models."""
 
 from collections.abc import Mapping
 from typing import ClassVar

@@ -4,8 +4,6 @@ A topology file is either stored near the scenario file or bundled with the pack
 with the same structure as a scenario's ``network:`` section, with source positions in the topology file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hints for concepts that users know from containerlab, Compose, Mininet, Jepsen and tc."""
 
-from __future__ import annotations
-
 import re
 
 _SEPARATE = 'to separate nodes or sets of nodes, use a step such as "partition: {between: [n1, [n2, n3]]}"'

@@ -5,8 +5,6 @@ on pydantic's error types (https://docs.pydantic.dev/latest/errors/validation_er
 its locations, which consist of keys and indexes interleaved with union tags that do not appear in the file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ Pydantic calls each function with a value from the YAML file. The function retur
 ValueError with a user-facing message.
 """
 
-from __future__ import annotations
-
 import re
 from ipaddress import AddressValueError, IPv4Address, IPv4Interface, IPv4Network, IPv6Address
 from typing import Any

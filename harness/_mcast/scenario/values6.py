@@ -4,8 +4,6 @@ Each function takes a value from the YAML file, and returns the parsed value or 
 user-facing message. Group scopes follow RFC 4291 section 2.7.
 """
 
-from __future__ import annotations
-
 import re
 from ipaddress import AddressValueError, IPv6Address, IPv6Network
 from typing import Any

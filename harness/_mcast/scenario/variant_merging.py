@@ -1,7 +1,5 @@
 """Merge each variant of a scenario file over the base scenario, or over the fault that it fixes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from pydantic import TypeAdapter, ValidationError

@@ -1,7 +1,5 @@
 """The notation ``FILE::VARIANT``, which selects one variant of a scenario file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

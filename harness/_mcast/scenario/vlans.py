@@ -5,8 +5,6 @@ replaces the VLANs that it inherits, like any other list. Every tree node keeps 
 invalid VLAN list is left unchanged, so that model validation reports the error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from .source import Mapping, Node, Scalar, Sequence, to_data

@@ -3,8 +3,6 @@
 The plugin is loaded into every pytest run, so this module imports nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, Any

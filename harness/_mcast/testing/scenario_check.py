@@ -1,7 +1,5 @@
 """Check a generated scenario before it is written, with the review and the controls that pytest applies."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Convert scenarios to plain data, compare such data, and format it as YAML."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import yaml

@@ -3,8 +3,6 @@
 The diagnosis, the change gate and the audit each derive many short-lived scenarios from one network.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Generator, Iterable, Sequence

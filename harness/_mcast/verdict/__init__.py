@@ -1,7 +1,5 @@
 """Decide every pass and every "verified", from the failures and the doubts of a result."""
 
-from __future__ import annotations
-
 from .decision import Decision, decide
 from .exemptions import Claim, Context, can_hide_failure
 

@@ -1,7 +1,5 @@
 """The entries with which a scenario records that its author has reviewed an assumption."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import product

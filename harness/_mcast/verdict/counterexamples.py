@@ -3,8 +3,6 @@
 Any other assumption withholds only a strict pass. ``docs/results.md`` repeats the tables.
 """
 
-from __future__ import annotations
-
 from ..assumptions import Assumption, AssumptionKind
 from ..assumptions import AssumptionCode as Code
 

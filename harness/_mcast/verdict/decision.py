@@ -1,24 +1,19 @@
 """The gate through which every result passes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from ..assumptions import Assumption
 from ..errors import ExitCode
 from .exemptions import STRICT, Context, can_hide_failure
 
-_Doubt = TypeVar("_Doubt")
-
 
 @dataclass(frozen=True)
-class Decision(Generic[_Doubt]):
+class Decision[Doubt]:
     """A verdict. ``doubts`` holds the doubts that withhold a pass, or that would do so without a failure."""
 
     exit_code: ExitCode
-    doubts: tuple[_Doubt, ...]
+    doubts: tuple[Doubt, ...]
 
     @property
     def is_passed(self) -> bool:
@@ -31,9 +26,9 @@ class Decision(Generic[_Doubt]):
         return self.exit_code is ExitCode.FAILED
 
 
-def decide(
-    failures: Iterable[object], doubts: Iterable[_Doubt], context: Context = STRICT
-) -> Decision[_Doubt]:
+def decide[Doubt](
+    failures: Iterable[object], doubts: Iterable[Doubt], context: Context = STRICT
+) -> Decision[Doubt]:
     """Return the verdict for the failures and the doubts of a result.
 
     Any failure fails the result. Otherwise, any doubt makes it unverified, except for an assumption that is

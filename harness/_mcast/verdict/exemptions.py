@@ -5,8 +5,6 @@ counterexample. The rows list codes and never kinds, so a new code cannot cause 
 ``make docs`` copies the table and the docstrings of its conditions to ``docs/reference/assumption-codes.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Audit a cluster by simulating each single failure in its network."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.api.scenarios import Source, variant_of

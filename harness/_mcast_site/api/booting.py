@@ -1,7 +1,5 @@
 """Validate the parameters with which ``check_change`` and ``rehearse`` boot the hosts of a site."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path

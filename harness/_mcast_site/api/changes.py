@@ -1,7 +1,5 @@
 """Check a configuration change before it is rolled out."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Diagnose a support case from bundles, pasted output and configurations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 

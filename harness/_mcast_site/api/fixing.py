@@ -1,7 +1,5 @@
 """Search for the changes that fix a network, and verify the best change in a lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

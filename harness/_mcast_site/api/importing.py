@@ -1,7 +1,5 @@
 """Create a scenario from switch, host and cluster configurations."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Rehearse a rollout in a replica of the site."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path

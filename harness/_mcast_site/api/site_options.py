@@ -1,7 +1,5 @@
 """Validate the parameters with which the functions of the API describe a site."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Write a fix as the planned site, which ``rehearse`` and ``check_change`` accept as NEW."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from _mcast.api.scenarios import FilePath

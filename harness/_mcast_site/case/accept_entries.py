@@ -1,7 +1,5 @@
 """Add the ``accept`` entries for its assumptions to a written scenario."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Map the changes that ``mcast fix`` proposes to the causes that they remove."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Present the edits of a change as the steps of a fix, with the switch commands that have been tested."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Choose the fix of a case, so that it covers every diagnosed cause and every need that can be restored."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

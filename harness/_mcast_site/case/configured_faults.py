@@ -3,8 +3,6 @@
 If the input shows no running state, the needs of the cluster take the place of an observed symptom.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

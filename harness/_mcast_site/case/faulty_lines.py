@@ -1,7 +1,5 @@
 """Cite the configuration lines that the chosen fix corrects, so that the cause agrees with the fix."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.secrets import redact

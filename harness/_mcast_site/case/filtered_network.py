@@ -1,7 +1,5 @@
 """Test in the model whether a network that the input does not describe drops all multicast."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.plan.build import build

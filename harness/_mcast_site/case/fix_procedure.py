@@ -1,7 +1,5 @@
 """Take the commands of a fix from the code that writes runbooks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby

@@ -4,8 +4,6 @@ The patched files are imported again, so the variant contains the change that ``
 model's own changes are used only where no import can show the fix.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.scenario.loader import LoadedVariant

@@ -1,7 +1,5 @@
 """Predict the state of an imported network within a time limit, and compare it with the observed symptom."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Propose corrections to the network files of a node that disagrees with corosync.conf or with its peers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Describe the error that has ended a replay or a replica, for the report of a case."""
 
-from __future__ import annotations
-
 from _mcast.engine.runner.backends import without_backend_option
 from _mcast.errors import HarnessError, ScenarioError
 from _mcast.secrets import redact

@@ -1,7 +1,5 @@
 """Apply the collection and the diagnosis of support cases to the hosts of a lab."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A ring that loses multicast breaks up differently in every run. The paths that l
 they are compared with the evidence instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import combinations

@@ -3,8 +3,6 @@
 One fault can produce the whole symptom, so a match does not show that the model contains the other faults.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.assumptions import AssumptionCode

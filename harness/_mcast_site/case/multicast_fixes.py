@@ -1,7 +1,5 @@
 """Propose fixes for lost multicast: a querier on a switch or on the nodes, and a unicast transport."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Evaluate the needs that the user has added to a diagnosis with ``--flow``."""
 
-from __future__ import annotations
-
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ArgumentError
 from ..changes.needs.cluster_versions import NoClusterError

@@ -3,8 +3,6 @@
 A difference counts as a fault only if its removal restores a need of the cluster and impairs no other need.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The form in which each source proposes a fix, and the one fix that a case chooses from the proposals."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Apply proposed changes, evaluate them with the needs of the cluster, and select the best combination."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Apply the diagnosis rules to the parsed inputs, which produces the result of ``mcast read``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Propose the model's fix, and the remedies that the rules supply for the diagnosed causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

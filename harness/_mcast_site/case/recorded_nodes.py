@@ -1,7 +1,5 @@
 """Adapt an imported network to a diagnosis, which compares it with the recorded state of the nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Write a support case as a regression scenario with one variant for the fault and one for the fix."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """Search the model for the change that removes a predicted failure, and list its commands."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Assemble the report of a case from the diagnosis, the timeline and the simulation."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

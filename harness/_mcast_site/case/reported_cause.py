@@ -1,7 +1,5 @@
 """Choose the reproduction that shows the reported cause. The scenario and the rehearsal start from it."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -1,7 +1,5 @@
 """Run the stages of ``mcast diagnose``, and provide its result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Choose the reproduction that shows the reported cause of a case, and write it as a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Compare the model with the observations, and turn its explanation and its fix into evidence."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Evaluate the needs of a cluster, as a rehearsal does, before and after a change to its files."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace

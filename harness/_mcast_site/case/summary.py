@@ -1,7 +1,5 @@
 """Write the three-sentence summary of a case report: the impact, the cause and the recommended action."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Name the NAT rules that remain after a fix has exempted only the cluster's traffic from them."""
 
-from __future__ import annotations
-
 from _mcast.net.protocols.firewall.rules import UnmodelledEffect
 from _mcast.terminal import replace_unprintable
 from ..changes.planned.description import saved_patches

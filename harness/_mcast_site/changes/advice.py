@@ -4,8 +4,6 @@ The advice covers the fix, its configuration commands, and the packet loss to ex
 A fix that the scenario file defines is preferred. If the file defines no fix, the module searches for a fix.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

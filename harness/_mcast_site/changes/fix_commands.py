@@ -1,7 +1,5 @@
 """Configuration commands for ``mcast fix``, and the ranking of equivalent fixes by their commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

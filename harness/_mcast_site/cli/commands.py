@@ -1,7 +1,5 @@
 """Load the subcommands of ``mcast`` that the site tools implement."""
 
-from __future__ import annotations
-
 from importlib import import_module
 
 import click

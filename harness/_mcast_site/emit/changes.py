@@ -4,8 +4,6 @@ An omitted setting has the platform's default. Adding or removing a setting that
 therefore not a change, and a command for it would have an undo command that leaves the wrong value behind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 

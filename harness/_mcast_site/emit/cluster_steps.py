@@ -1,7 +1,5 @@
 """Generate the steps that change a cluster's kronosnet, token, quorum and fencing settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from _mcast.config.cluster import KnetLink, Transport

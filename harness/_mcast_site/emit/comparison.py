@@ -1,7 +1,5 @@
 """Compare the settings of two switches, to test whether commands have the intended effect."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from _mcast.scenario.sections.switches import Switch

@@ -1,7 +1,5 @@
 """Loads the platform files in ``platforms/``."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Looks up what a changed statement does to a running switch, in the tables of effects in ``platforms/``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable
 from functools import cache

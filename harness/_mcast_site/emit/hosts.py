@@ -1,7 +1,5 @@
 """Generates the commands for the parts of a fix that change hosts or the cluster configuration."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """The commands that differ between the releases of Cisco IOS."""
 
-from __future__ import annotations
-
 import re
 
 from ..model.devices import Device

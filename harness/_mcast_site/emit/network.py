@@ -3,8 +3,6 @@
 The starting state is either the platforms' default settings or the settings of another scenario.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The commands that return a disabled switch port to service."""
 
-from __future__ import annotations
-
 
 def enable_commands(platform: str, port: str) -> tuple[str, ...]:
     """Return the commands for a port that an administrator has shut down. ``platform`` may be empty."""

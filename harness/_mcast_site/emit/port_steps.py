@@ -4,8 +4,6 @@ The undo command of each step restores the value from the original scenario. If 
 template for a change, the change is described in prose and cites the affected configuration line.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

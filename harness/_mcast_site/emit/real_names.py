@@ -1,7 +1,5 @@
 """Finds the names that ports and bridges have on the real devices, so that commands need no placeholders."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

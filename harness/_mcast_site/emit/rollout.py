@@ -8,8 +8,6 @@ first query. There was no outage with IGMPv3, in which every host reports, or wh
 on the bridges.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 

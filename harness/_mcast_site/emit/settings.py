@@ -4,8 +4,6 @@ Switch-wide settings apply to each VLAN, as they do in the planner. Only explici
 Everything else has the platform's default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

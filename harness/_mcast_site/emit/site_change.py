@@ -1,7 +1,5 @@
 """Convert the commands for the differences between two scenarios into a ``SiteChange``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ the step that enables the querier. Steps that restrict traffic come last, becaus
 any query is sent has empty tables. The steps are undone in reverse order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network

@@ -4,8 +4,6 @@ Only numbers, addresses, and names that contain no special characters are substi
 a command.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

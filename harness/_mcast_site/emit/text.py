@@ -1,7 +1,5 @@
 """Formats steps for the user, with their commands, undo commands, verification and caveats."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict

@@ -3,8 +3,6 @@
 These edits cover the changes and platforms for which no command can be applied.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Validates a platform file, and reports each error with its position in the file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 from dataclasses import fields
 

@@ -4,8 +4,6 @@ Only stable properties are compared: which nodes are affected, in which directio
 unicast fails, and roughly when. A property that either side does not know cannot differ.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

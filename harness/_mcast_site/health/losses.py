@@ -1,7 +1,5 @@
 """The paths on which a network loses the small packets of a cluster, and the properties that follow."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from itertools import combinations, permutations

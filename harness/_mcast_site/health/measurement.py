@@ -1,7 +1,5 @@
 """Measure the health of a cluster in a run, and reduce it to the properties that are stable."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import product

@@ -1,7 +1,5 @@
 """Derive the observed symptom of a cluster from the nodes' outputs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The state of a cluster at one time, as far as it is known."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import combinations

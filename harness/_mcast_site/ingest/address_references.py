@@ -1,7 +1,5 @@
 """Find addresses and names in the files of a site, including the files whose format is not recognised."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping

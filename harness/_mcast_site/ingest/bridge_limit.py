@@ -4,8 +4,6 @@ Debian's ifupdown2.conf sets multiple_vlan_aware_bridge_support to 0, and that o
 With 0, ifupdown2 discards every stanza with ``bridge-vlan-aware yes`` except for the first.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The command output in such an archive shows the state before the change, and the
 file are outdated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The keys that pair the old and new versions of each file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from .load import Site

@@ -1,7 +1,5 @@
 """Parse one input file, as a configuration for the model or as facts for the diagnosis."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Read the network devices of the virtual machines and containers of Proxmox VE."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Interface, IPv6Interface

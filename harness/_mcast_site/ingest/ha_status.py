@@ -4,8 +4,6 @@ Only an active resource manager and the master open the watchdog. A node on whic
 when it loses quorum, but it becomes active as soon as an HA guest moves to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Find the files behind the network configuration of a host, and their paths on that host."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ The running state takes precedence over the configuration files, because the run
 cluster's traffic is handled.
 """
 
-from __future__ import annotations
-
 import json
 import posixpath
 import re
@@ -231,7 +229,7 @@ def _json_records(selection: Selection, members: Sequence[Member], command: re.P
         if command.fullmatch(member.command):
             try:
                 found += records(json.loads(member.text().strip() or "[]"))
-            except (ValueError, RecursionError):
+            except ValueError, RecursionError:
                 selection.assume(member.name, _DAMAGED)
     return found
 

@@ -1,7 +1,5 @@
 """Read a host's DNS and NTP servers, and recognise its firewall front ends and its kernel tuning."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

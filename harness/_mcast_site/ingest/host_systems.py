@@ -1,7 +1,5 @@
 """Identify the operating system of a host from its files, as far as it decides its boot and its needs."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Find the collected files that the main file of nftables includes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import PurePosixPath

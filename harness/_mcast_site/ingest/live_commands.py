@@ -4,8 +4,6 @@ A fix consists of such commands if the host's files are already correct. It stor
 have the paths ``LIVE_NETWORK`` and ``LIVE_FIREWALL`` but are never installed on the host.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Every command that reads configurations or command output starts here, so all of
 files. The input may be incomplete, and each part of the site is parsed when it is first needed.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -1,7 +1,5 @@
 """The facts in all input files, with a way to quote their lines without secrets."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

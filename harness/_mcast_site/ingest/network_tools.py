@@ -1,7 +1,5 @@
 """Recognise ifupdown and ifupdown2 in the logs of archives, by the description of networking.service."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

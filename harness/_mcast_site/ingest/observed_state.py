@@ -1,7 +1,5 @@
 """Finds the faults that the state of hosts and switches shows, which an imported scenario may not contain."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode

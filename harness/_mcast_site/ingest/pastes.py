@@ -1,7 +1,5 @@
 """Replaces a paste that covers several devices with one input file per device."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

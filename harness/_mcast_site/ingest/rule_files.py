@@ -1,7 +1,5 @@
 """Extract the text that nft or iptables-restore would read from a file that contains firewall rules."""
 
-from __future__ import annotations
-
 import re
 from codecs import BOM_UTF8
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Find the settings of Ceph, keepalived and firewalld among the files of a site."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Read the servers of the network storage in storage.cfg and fstab, and their clients in exports."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Complete the configurations of switches with the settings that only their command output shows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Set aside the firewall rules in a copy of /etc that no enabled unit loads."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 They are neither parsed nor reported. A comparison restores those that have changed.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """Compare the running firewall rules of a host with the rules in its files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.net.protocols.firewall.rules import FirewallRule

@@ -1,7 +1,5 @@
 """Find corosync files on hosts where corosync is installed but not in use."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

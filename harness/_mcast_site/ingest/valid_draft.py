@@ -4,8 +4,6 @@ If the scenario language or the lab rejects a value, the value is omitted and th
 assumption in the draft.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Derive the traffic that the hosts of a replica must exchange, and the daemon that depends on it."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

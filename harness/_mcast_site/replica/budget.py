@@ -1,7 +1,5 @@
 """The time limit for the experiments on a replica."""
 
-from __future__ import annotations
-
 import math
 import time
 

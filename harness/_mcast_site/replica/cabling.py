@@ -1,7 +1,5 @@
 """Describe the recorded hosts to ``SiteWiring``, which finds the switch ports of their adapters."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Test the host changes that the model cannot evaluate, in replicas of the old and the new state."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Run the scenarios of a replica's cluster, and compare the runs with the evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath

@@ -1,7 +1,5 @@
 """Write the scenario in which a replica's cluster receives a fault, and then its fix."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from copy import copy

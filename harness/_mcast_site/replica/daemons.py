@@ -1,7 +1,5 @@
 """The programs that confirm the results of the probes: corosync, keepalived, or the probes themselves."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from typing import Protocol

@@ -1,7 +1,5 @@
 """Find the settings that break a replica, and the narrowest changes that repair it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field

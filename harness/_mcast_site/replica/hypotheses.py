@@ -1,7 +1,5 @@
 """The faults that leave no state to restore, and the places at which the evidence suggests injecting them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

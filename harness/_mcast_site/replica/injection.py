@@ -1,7 +1,5 @@
 """Inject the hypotheses into a healthy replica, and keep those that reproduce the evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 

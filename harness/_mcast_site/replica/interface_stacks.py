@@ -1,7 +1,5 @@
 """Follow the layers of a recorded host's interfaces, from an address down to the adapters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.net.wire.membership import Address

@@ -1,7 +1,5 @@
 """Build the replica of a site, and run the experiments on it."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing

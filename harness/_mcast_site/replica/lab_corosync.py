@@ -1,7 +1,5 @@
 """Select the corosync that the labs of a site run, and compare its version with that of the site."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path

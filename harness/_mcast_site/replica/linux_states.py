@@ -1,7 +1,5 @@
 """Write the hosts' state as the ``linux_states`` of a scenario, and all changes as timeline steps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Compare a replica's cluster with the observed one, and decide whether timing explains the differences."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace

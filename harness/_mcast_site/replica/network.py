@@ -1,7 +1,5 @@
 """Write the network section of a replica: the site's switches, stand-ins for the others, and all cables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from copy import deepcopy
 from ipaddress import IPv6Address, ip_network

@@ -3,8 +3,6 @@
 An omission counts unless its parameters, or the conditions of its firewall rule, rule that out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network, ip_network

@@ -1,7 +1,5 @@
 """Derive the traffic of keepalived and of multicast applications for a replica."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

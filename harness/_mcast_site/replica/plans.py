@@ -3,8 +3,6 @@
 A diagnosis needs these functions without a replica, so this module does not import the state of the hosts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Find the part of the hosts' state without which a replica would lose other probes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing
 from dataclasses import replace
@@ -48,7 +46,7 @@ def reduce_replica(
     with closing(TrialLab(investigation.backend, len(replica.hosts), Budget(MAX_DURATION_S))) as lab:
         try:
             return _Reduction(investigation, fix, lab).run(on_progress)
-        except (HarnessError, OutOfTimeError):
+        except HarnessError, OutOfTimeError:
             return replica
 
 

@@ -1,7 +1,5 @@
 """Create the stand-in for the gateways between a cluster's subnets, and for the path to its quorum device."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from itertools import product

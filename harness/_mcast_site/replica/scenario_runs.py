@@ -1,7 +1,5 @@
 """Run the scenarios of a replica in labs, several at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from pathlib import Path
 from typing import Any

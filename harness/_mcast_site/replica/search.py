@@ -1,22 +1,18 @@
 """Find a smallest set of items that has a property, with few tests of subsets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 from .budget import OutOfTimeError
 
-_Item = TypeVar("_Item")
 _FIRST_PREFIX, _GROWTH = 2, 4
 
 
-def smallest_set(
-    items: Sequence[_Item],
-    heals: Callable[[Sequence[_Item]], bool],
-    group_of: Callable[[_Item], Hashable] = lambda _: None,
-) -> list[_Item] | None:
+def smallest_set[Item](
+    items: Sequence[Item],
+    heals: Callable[[Sequence[Item]], bool],
+    group_of: Callable[[Item], Hashable] = lambda _: None,
+) -> list[Item] | None:
     """Return a set of items that heals, from which no item can be removed. Earlier items are preferred.
 
     The empty set must not heal. Some items can do harm, so that a larger set fails where a smaller one heals.
@@ -29,12 +25,12 @@ def smallest_set(
     return None
 
 
-def needed_items(
-    items: Sequence[_Item],
-    is_sufficient: Callable[[Sequence[_Item]], bool],
+def needed_items[Item](
+    items: Sequence[Item],
+    is_sufficient: Callable[[Sequence[Item]], bool],
     max_trials: int,
     on_progress: Callable[[str], None],
-) -> list[_Item]:
+) -> list[Item]:
     """Shrink a sufficient set of items, possibly to nothing.
 
     After ``max_trials``, or if ``is_sufficient`` raises OutOfTimeError, return the smallest set so far.
@@ -60,7 +56,7 @@ def needed_items(
     return [items[index] for index in smallest]
 
 
-def without_redundant(items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]) -> list[_Item]:
+def without_redundant[Item](items: Sequence[Item], heals: Callable[[Sequence[Item]], bool]) -> list[Item]:
     """Remove each item that a healing set does not need, starting with the last item."""
     needed = list(items)
     for item in reversed(items):
@@ -70,9 +66,9 @@ def without_redundant(items: Sequence[_Item], heals: Callable[[Sequence[_Item]],
     return needed
 
 
-def _starting_sets(
-    items: Sequence[_Item], group_of: Callable[[_Item], Hashable]
-) -> Iterator[Sequence[_Item]]:
+def _starting_sets[Item](
+    items: Sequence[Item], group_of: Callable[[Item], Hashable]
+) -> Iterator[Sequence[Item]]:
     """Yield the sets to try: growing prefixes, all items, each group, and all groups but one."""
     length = _FIRST_PREFIX
     while length < len(items):
@@ -89,9 +85,9 @@ def _starting_sets(
         yield [item for item in items if group_of(item) != group]
 
 
-def _bisect(items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]) -> list[_Item]:
+def _bisect[Item](items: Sequence[Item], heals: Callable[[Sequence[Item]], bool]) -> list[Item]:
     """Reduce a healing set. The last item of the shortest healing prefix is needed, and no later item is."""
-    needed: list[_Item] = []
+    needed: list[Item] = []
     while items:
         length = _shortest_healing_prefix(items, needed, heals)
         needed.insert(0, items[length - 1])
@@ -101,8 +97,8 @@ def _bisect(items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]) ->
     return needed
 
 
-def _shortest_healing_prefix(
-    items: Sequence[_Item], needed: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]
+def _shortest_healing_prefix[Item](
+    items: Sequence[Item], needed: Sequence[Item], heals: Callable[[Sequence[Item]], bool]
 ) -> int:
     """Find by binary search how many of the first items must be added to the ``needed`` ones to heal."""
     failing_length = 0

@@ -1,7 +1,5 @@
 """Infer which adapters of recorded hosts share a network segment, because archives record no cabling."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Find the traffic, other than the application's, that works before a fix and no longer works after it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import IPv4Network, IPv6Network
 from itertools import permutations

@@ -1,7 +1,5 @@
 """Build the replica of a site: its hosts, guests, switches, cabling and quorum device."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain

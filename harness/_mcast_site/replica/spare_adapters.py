@@ -1,7 +1,5 @@
 """Let a host create the adapters that a scenario cannot list, because of their names or their number."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from dataclasses import replace

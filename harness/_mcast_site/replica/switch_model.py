@@ -4,8 +4,6 @@ The planner cannot tell which tags a restored host sends. The model therefore ha
 ports. It serves to validate the switches, to list their suspects and to derive the commands of a fix.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Turn the candidate changes for the imported switches into suspects."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any

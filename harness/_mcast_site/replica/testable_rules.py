@@ -7,8 +7,6 @@ A rule that depends on rates, chance or other programs is harmless if the traffi
 drop of every packet that the rule may match.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The lab that stays open between the trials of a replica, and runs them in its process."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Sequence
 from contextlib import ExitStack, closing

@@ -1,7 +1,5 @@
 """The short trials on a replica, which send probes or run keepalived."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -5,8 +5,6 @@ installation (``pip install --editable``), they are at the root of the checkout.
 paths and reads no files.
 """
 
-from __future__ import annotations
-
 from importlib.util import find_spec
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Derive an edit from a seed. The edits have no labels, because a kernel shows their effect."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from ipaddress import IPv4Interface
 from random import Random

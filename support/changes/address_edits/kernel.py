@@ -1,7 +1,5 @@
 """Build a site from Linux bridges, and find the addresses that do not reach their gateway or a peer."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import permutations

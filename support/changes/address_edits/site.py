@@ -1,7 +1,5 @@
 """Variants of the layout two-links-catalyst, with a storage network, a second switch and several gateways."""
 
-from __future__ import annotations
-
 import shutil
 from dataclasses import dataclass, field
 from ipaddress import IPv4Interface

@@ -1,7 +1,5 @@
 """Seeded cases: a site before and after one or more edits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from difflib import SequenceMatcher

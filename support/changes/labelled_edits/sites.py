@@ -5,8 +5,6 @@ spanning-tree root; the other one is the ``edge`` switch. Each has two cluster n
 VLAN and two spare ports. The nodes run corosync over multicast.
 """
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

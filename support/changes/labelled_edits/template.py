@@ -14,8 +14,6 @@ neither is. Flags are the names of edits, of site options, of the platform and o
 =====================  ===================================================================
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cache

@@ -1,7 +1,5 @@
 """Derive a case from a seed. The generator edits text, and uses no code of the harness."""
 
-from __future__ import annotations
-
 import random
 import shutil
 from collections.abc import Sequence

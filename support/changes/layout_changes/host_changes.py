@@ -1,7 +1,5 @@
 """Changes to the addresses, VLAN tags, bonds and firewalls of each layout's hosts, and to corosync.conf."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from support.changes.layout_changes.model import Change, Parameters, harmful, harmless, unlabelled

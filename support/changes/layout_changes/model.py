@@ -1,7 +1,5 @@
 """The types that describe a change to a layout and its expected result."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum

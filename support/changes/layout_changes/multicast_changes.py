@@ -1,7 +1,5 @@
 """Changes to snooping, queriers and IGMP filters in the layouts whose clusters use multicast."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from support.changes.layout_changes.host_changes import (

@@ -1,7 +1,5 @@
 """Changes to the VLANs, ports, LAGs and access lists of each layout's switches."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from support.changes.layout_changes.model import Change, Parameters, harmful, harmless, unlabelled

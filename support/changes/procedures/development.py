@@ -1,7 +1,5 @@
 """The ten procedures that were used during development."""
 
-from __future__ import annotations
-
 from support.changes.procedures.model import Procedure, Version
 from support.sites.editing import Files, sub
 

@@ -3,8 +3,6 @@
 They were written from the user documentation, and their expected results were decided without running mcast.
 """
 
-from __future__ import annotations
-
 from support.changes.procedures.model import Procedure, Version
 from support.sites.editing import Edit, Files, sub
 

@@ -1,7 +1,5 @@
 """The description of a procedure as edits of a sample site."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Edits of a site's files. An edit that contains "<n>" is repeated with the number of each node."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The healthy sites that the cases edit. They are support/layouts, adapted to the programs of the lab."""
 
-from __future__ import annotations
-
 import shutil
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The rollouts whose runbooks the benchmark follows."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

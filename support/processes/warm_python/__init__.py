@@ -12,8 +12,6 @@ so a single command cannot select another copy.
 The command's folder also contains ``mcast`` and ``pytest`` commands that use the server.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import socket

@@ -1,7 +1,5 @@
 """Bonds for random scenarios: some nodes get several cables, and something happens to these."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 from typing import Any

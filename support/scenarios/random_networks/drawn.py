@@ -1,7 +1,5 @@
 """What random scenarios are made of while they are drawn, in the language's own words."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from random import Random

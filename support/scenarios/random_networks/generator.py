@@ -8,8 +8,6 @@ no question of luck. Nothing is expected of what comes out but the same in a lab
 Only ``Random(seed)``'s ``random``, ``randrange`` and ``choice`` are used, whose sequences Python guarantees.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Random timelines: what is done to a network that has been drawn, in steps that are possible then."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Labs run on hosts where the modules sit, ipip or gre add devices to every new network namespace."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A plain scenario loads no cluster, firewall or report code, and its lab imports nothing while it runs."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

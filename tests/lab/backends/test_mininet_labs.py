@@ -94,7 +94,7 @@ def nodes_below(pid):
         try:
             rest = (path / "stat").read_text(encoding="utf-8").rpartition(")")[2].split()
             command = (path / "cmdline").read_bytes()
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             continue
         if rest[0] not in "ZX":
             parents[int(path.name)] = int(rest[1])

@@ -4,8 +4,6 @@ This kernel is made to refuse by asking it for a hook that it does not have, as 
 frames that leave.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

@@ -1,7 +1,5 @@
 """Members of more groups than one report can name: how hosts of the harness's own tell them, and Linux."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

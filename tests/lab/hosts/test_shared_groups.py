@@ -1,7 +1,5 @@
 """Streams that share group and port: each is judged by its own datagrams, in a lab as in the model."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A host lets a socket be in so many groups: the kernel refuses the next, and the model does the same."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

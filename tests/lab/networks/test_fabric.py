@@ -1,7 +1,5 @@
 """The fabric on this machine's kernel: real namespaces and bridges; what passes and what is left behind."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import select

@@ -1,7 +1,5 @@
 """Cables that misbehave on this machine's kernel: what is lost, late, doubled, slow or too long."""
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import select

@@ -1,7 +1,5 @@
 """The driver of probe tools: a small program on real sockets of three hosts at one switch."""
 
-from __future__ import annotations
-
 import errno
 from contextlib import ExitStack
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Two nodes at a switch. The real client and ours run side by side against one ser
 once ours; what they write must be the same but for times. Every wait is for a line, a port or an end.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

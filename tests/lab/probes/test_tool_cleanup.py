@@ -58,7 +58,7 @@ def children(pid):
     for path in Path("/proc").glob("[0-9]*/stat"):
         try:
             name, _, rest = path.read_text(encoding="utf-8").partition("(")[2].rpartition(")")
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             continue
         parents.setdefault(int(rest.split()[1]), []).append((int(path.parent.name), name))
     while waiting:
@@ -71,7 +71,7 @@ def children(pid):
 def is_running(pid):
     try:
         state = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
     return state not in "ZX"
 

@@ -4,8 +4,6 @@ A lab's switch learns of a join a moment after it happened, and the first answer
 before: it is delivered or not by what held before. So the first one is left out.
 """
 
-from __future__ import annotations
-
 import shutil
 import textwrap
 from dataclasses import replace

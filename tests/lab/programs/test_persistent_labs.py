@@ -1,7 +1,5 @@
 """Persistent labs: their use from a terminal, from programs and by several users, and their cleanup."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty

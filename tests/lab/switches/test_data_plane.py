@@ -3,8 +3,6 @@
 The cases of a table are one fabric's: see ``stage``.
 """
 
-from __future__ import annotations
-
 import subprocess
 import time
 from collections.abc import Iterator, Mapping

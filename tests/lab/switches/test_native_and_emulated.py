@@ -6,8 +6,6 @@ differs is either a bug in the emulation or listed in docs/internals/kernel-quir
 ``GENUINE_EXAMPLES=2000`` to run that many scripts per profile instead of the small default.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from dataclasses import replace

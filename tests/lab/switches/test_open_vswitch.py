@@ -1,7 +1,5 @@
 """The genuine Open vSwitch in labs: what it does, what it can be told, and that nothing of it stays."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket
@@ -216,7 +214,7 @@ def daemons_of(pid: int) -> list[int]:
     for path in Path("/proc").glob("[0-9]*/stat"):
         try:
             text = path.read_text(encoding="utf-8")
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             continue
         name, _, rest = text.partition("(")[2].rpartition(")")
         if name.startswith(("ovs-vswitchd", "ovsdb-server")) and int(rest.split()[1]) == pid:
@@ -233,7 +231,7 @@ def folder_of(daemon: int) -> str:
 def alive(pid: int) -> bool:
     try:
         state = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
     return state not in "ZX"
 

@@ -1,7 +1,5 @@
 """Drivers of switches against real hosts: what they learn of IPv6 and of sources, and what they record."""
 
-from __future__ import annotations
-
 import socket
 import textwrap
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """``mcast audit``: the failures that it tries, what it finds, and when it doubts a harmless result."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A few cases of ``benchmarks/accuracy/change_gate.py``, and checks of the benchmark itself."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

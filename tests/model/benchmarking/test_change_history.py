@@ -1,7 +1,5 @@
 """Tests of the scoring in ``benchmarks/accuracy/change_history.py``, with invented commits."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``mcast fix`` offers no fix for a healthy shipped variant, with its own expectations or with ``--as``."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

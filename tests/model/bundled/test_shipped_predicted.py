@@ -4,8 +4,6 @@ The labs of the same scenarios are asked for the same in tests/lab and in scenar
 milliseconds. These tests run with the other slow tests of the shipped scenarios, which share the predictions.
 """
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

@@ -1,7 +1,5 @@
 """The ``pause`` and ``resume`` steps in the planner and in the model."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.explanation import explain

@@ -1,7 +1,5 @@
 """Quorum in the model. The expected states follow corosync 3.1.7 and corosync-qdevice 3.0.3."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.verdicts.judge import judge_history

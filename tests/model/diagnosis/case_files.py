@@ -1,7 +1,5 @@
 """The archives and the switch configuration of a small support case."""
 
-from __future__ import annotations
-
 import io
 import json
 import tarfile

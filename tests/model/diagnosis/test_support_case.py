@@ -1,7 +1,5 @@
 """``mcast diagnose``: the answer, the comparison with the model, the fix and the regression scenario."""
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """A fix is verified only if the run without it fails and the run with it passes."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

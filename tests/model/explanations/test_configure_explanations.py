@@ -1,7 +1,5 @@
 """Explanations and reports describe the network of their time, and cite the responsible changed settings."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,5 +1,3 @@
 """Output of a node that lacks a device."""
 
-from __future__ import annotations
-
 NO_DEVICE = "corosync-qdevice-tool: Can't connect to QDevice socket (is QDevice running?): No such file\n"

@@ -1,7 +1,5 @@
 """Faults that a bundle shows must not disappear when the bundle is imported."""
 
-from __future__ import annotations
-
 import io
 import json
 import tarfile

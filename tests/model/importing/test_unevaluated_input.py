@@ -1,7 +1,5 @@
 """Pasted sessions and support reports must neither hide a change or a fault, nor raise a false alarm."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

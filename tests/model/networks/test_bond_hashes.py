@@ -1,7 +1,5 @@
 """The members that a bond's hash selects for data, ARP and neighbour discovery."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

@@ -1,7 +1,5 @@
 """The members of port-channels: their LACP rate, and members that several VLAN interfaces share."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.assumptions import AssumptionCode

@@ -1,7 +1,5 @@
 """The effect of ``configure`` steps on delivery, alone and together with other steps."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.verdicts.model import Status

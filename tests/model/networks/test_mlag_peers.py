@@ -1,7 +1,5 @@
 """Each MLAG peer applies its own settings to its members, and a step can name the members of one peer."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.verdicts.judge import Status, judge_expectation

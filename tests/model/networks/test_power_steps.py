@@ -1,7 +1,5 @@
 """Timeline steps that stop and start hosts and switches."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.errors import ScenarioError

@@ -1,7 +1,5 @@
 """After random ``configure`` steps, the delivery settles to that of each state planned alone."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A link step affects every interface on the cable that it names."""
 
-from __future__ import annotations
-
 import pytest
 
 from support.scenarios.predicted import plan_of

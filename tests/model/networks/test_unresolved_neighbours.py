@@ -1,7 +1,5 @@
 """The model gives no pass if a link forwards the data, but stops ARP or neighbour discovery."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.verdicts.judge import Status, judge_expectation

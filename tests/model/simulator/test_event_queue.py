@@ -1,7 +1,5 @@
 """The model's event queue runs events in time order, and simultaneous events in scheduling order."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Delivery by interval: as exact as packet by packet, at the price of the events."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Hosts and switches of the model: what of a lab's kernel had to be said by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.observations.model import Igmp, Sent, TableUpdate

@@ -1,7 +1,5 @@
 """The links of the model: delivery, loss and arrival times."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import IPv4Address
 

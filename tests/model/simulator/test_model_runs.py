@@ -1,7 +1,5 @@
 """A run of the model through the same door as a lab's: a folder, verdicts, and the same bytes every time."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A report that is forwarded in one step leaves the same state as one that uses the event queue."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from textwrap import dedent

@@ -1,7 +1,5 @@
 """UDP of the model's hosts: who gets what programs send, and what the kernel answers."""
 
-from __future__ import annotations
-
 import errno
 from ipaddress import ip_address
 

@@ -4,8 +4,6 @@ Every node sends a heartbeat to a group, and notes whom it has not heard for thr
 events and records of its own. :func:`register` enters it where the harness looks for kinds of traffic.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass, field

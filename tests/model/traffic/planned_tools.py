@@ -1,7 +1,5 @@
 """Add probe tools to a plan directly, and read the records that the model writes for them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.analysis.observations.history import History

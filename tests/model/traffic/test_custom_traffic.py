@@ -1,7 +1,5 @@
 """One module is enough to plan, run and evaluate a custom kind of traffic."""
 
-from __future__ import annotations
-
 import textwrap
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Probe tools in virtual time: the figures that a lab's tools, and the originals, have in such a network."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

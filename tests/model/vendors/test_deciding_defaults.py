@@ -1,7 +1,5 @@
 """The vendor defaults that decide most verdicts are either stated by a source or reported as assumptions."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Measured profiles in ``import``, ``fix``, ``diagnose`` and ``check-change``."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The search for the alternatives of unverified vendor defaults that change a verdict."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A command replaces only its own unedited output, and a failed command leaves no earlier report."""
 
-from __future__ import annotations
-
 import json
 import re
 import resource

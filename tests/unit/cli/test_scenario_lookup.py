@@ -1,7 +1,5 @@
 """Commands find the bundled scenarios from any folder, and ignore the files of other tools."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

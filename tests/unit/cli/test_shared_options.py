@@ -3,8 +3,6 @@
 An option applies according to what the command's module does, so a new command is checked without an entry.
 """
 
-from __future__ import annotations
-
 import inspect
 import json
 import re

@@ -1,7 +1,5 @@
 """Commands import only the modules that they need, which keeps their start-up fast."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Commands whose result cannot be written, or that began without a standard output."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Escape sequences do not reach the terminal, and secrets do not reach the files of a run."""
 
-from __future__ import annotations
-
 import shlex
 import subprocess
 import sys

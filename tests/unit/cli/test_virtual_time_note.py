@@ -27,5 +27,5 @@ def test_note_precedes_only_a_long_real_time_run(tmp_path, monkeypatch, capsys, 
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(run, "_run", lambda *_: ExitCode.PASSED)
     (tmp_path / "ring.scenario.yaml").write_text(SCENARIO.replace("DURATION", duration))
-    assert execute(["run", "ring.scenario.yaml", *options]) == ExitCode.PASSED
+    assert execute(["run", "ring.scenario.yaml", "--backend=netns", *options]) == ExitCode.PASSED
     assert ("in real time" in capsys.readouterr().err) is has_note

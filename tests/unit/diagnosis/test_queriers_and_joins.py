@@ -1,7 +1,5 @@
 """Causes at switches and bridges: who asks, how long members last, which version is read, where is joined."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -223,7 +223,7 @@ def test_scenario_text_cannot_leave_the_code_block_of_the_summary(action, tmp_pa
 
 @pytest.mark.parametrize(("packages", "expected"), [("a b\nc\n", ["a", "b", "c"]), (" \n", [])])
 def test_the_action_installs_the_packages_of_every_line(run, tmp_path, packages, expected):
-    script = ACTION["runs"]["steps"][0]["run"].partition('>>"$GITHUB_PATH"\n')[2]
+    script = ACTION["runs"]["steps"][1]["run"].partition('>>"$GITHUB_PATH"\n')[2]
     ran = run(f'sudo() {{ shift; printf "%s\\n" "$@"; }}\n{script}', PACKAGES=packages)
     assert (ran.returncode, ran.stdout.split()) == (0, expected)
 

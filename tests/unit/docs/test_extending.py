@@ -1,7 +1,5 @@
 """The recipes of docs/internals/extending.md work as written."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """docs/reference/formats.md describes every record, and every key that the commands print as JSON."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

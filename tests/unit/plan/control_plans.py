@@ -1,7 +1,5 @@
 """Plans the control of a fix from a few lines of YAML, without running anything."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from _mcast.plan.build import build

@@ -1,7 +1,5 @@
 """Plans: numbering, configurations over time, windows, and files with anything in them."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """What is legal and may not be meant: each has a warning with its place, and what is meant has none."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

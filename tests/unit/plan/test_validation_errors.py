@@ -1,7 +1,5 @@
 """Validation reports all errors of a file at once, without follow-on errors from an invalid section."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

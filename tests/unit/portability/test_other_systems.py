@@ -1,7 +1,5 @@
 """On a simulated macOS and Windows, commands without a lab work as on Linux, and the others exit with 6."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The command lines of ssmpingd, ssmping, asmping and mcfirst: what they take, refuse and say."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -1,7 +1,5 @@
 """The passes that depend on a bond's timers, on merged MLAG settings or on path MTU discovery."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.analysis.observations.history import History

@@ -1,7 +1,5 @@
 """The fault catalogue reflects the scenario files."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Reading scenario files: variants, topologies, positions."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The JSON Schemas in the repository, and the files that name them."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The small texts of the language: what they mean, and what their authors are told."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv4Network
 
 import pytest

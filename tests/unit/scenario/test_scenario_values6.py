@@ -1,7 +1,5 @@
 """Addresses of IPv6 as they are written: what is read, and the sentence for what is not."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address, IPv6Network
 
 import pytest

@@ -1,7 +1,5 @@
 """A minimal server of the kernel's FUSE protocol (linux/fuse.h), for a file system that works on paths."""
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -4,8 +4,6 @@ All guests count as HA guests. Only the master and an LRM that has a guest open 
 leaves its guests frozen, and the guests never move.
 """
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ that joins a partition adopts its newest copy. After a start of corosync, the co
 whole interval at which pmxcfs retries its connection.
 """
 
-from __future__ import annotations
-
 import errno
 import shutil
 import stat

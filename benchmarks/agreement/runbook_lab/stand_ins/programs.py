@@ -1,7 +1,5 @@
 """Install the stand-ins as programs, which pass their arguments to the lab's own process."""
 
-from __future__ import annotations
-
 import marshal
 import socket
 from collections.abc import Callable, Iterable, Mapping

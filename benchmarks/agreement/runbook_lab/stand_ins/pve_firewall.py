@@ -1,7 +1,5 @@
 """A stand-in for pve-firewall. It builds the IPv4 host chains in the order of Firewall.pm, with iptables."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 import time

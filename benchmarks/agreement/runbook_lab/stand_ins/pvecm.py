@@ -1,7 +1,5 @@
 """A stand-in for pvecm, which follows pvecm.pm of pve-cluster. It reaches other hosts without SSH."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 

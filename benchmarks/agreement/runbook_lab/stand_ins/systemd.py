@@ -1,7 +1,5 @@
 """Stand-ins for systemd's service manager, systemctl and udevadm."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

@@ -1,7 +1,5 @@
 """Extended IPv4 access lists of the Cisco family, with sequence numbers."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 

@@ -1,7 +1,5 @@
 """Apply a switch's settings to a Linux bridge, and change only the parts that differ."""
 
-from __future__ import annotations
-
 import socket
 import struct
 import time

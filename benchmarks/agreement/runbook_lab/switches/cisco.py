@@ -1,7 +1,5 @@
 """The command lines of Cisco IOS XE, Cisco NX-OS and Arista EOS."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 

@@ -1,7 +1,5 @@
 """The command line of Juniper EX switches, with and without Enhanced Layer 2 Software (ELS)."""
 
-from __future__ import annotations
-
 import re
 
 from benchmarks.agreement.runbook_lab.switches.model import CommandError, Port, Settings

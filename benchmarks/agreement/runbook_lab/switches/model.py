@@ -1,7 +1,5 @@
 """The forwarding settings that a command line produces, and the interface of the interpreters."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The command line of MikroTik RouterOS 7, for a switch with one VLAN-filtering bridge."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

@@ -1,7 +1,5 @@
 """A switch whose command line controls a Linux bridge."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

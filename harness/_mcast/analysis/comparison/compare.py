@@ -5,8 +5,6 @@ Differences that the test host could have caused are reported as doubts. See
 docs/reference/limits.md.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from functools import cached_property

@@ -6,8 +6,6 @@ are stored in a byte string. Nearly all of these strings are equal in both runs,
 bytes comparison to confirm.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Comparison of deliveries in two runs, per datagram or, where loss is random, by loss ratio."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ datagram is known to have passed a switch in both runs if another host on that s
 both runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.plan.types.model import End

@@ -5,8 +5,6 @@ has a nearby change whose timing could explain it. A table entry that is removed
 three consecutive differences, since the time of each change may be off by the tolerance.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ These are plain data and can be pickled. They are created by ``compare`` and for
 Times are seconds of scenario time.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 

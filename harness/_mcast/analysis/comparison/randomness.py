@@ -5,8 +5,6 @@ cross the link, the snooping tables behind the link are random too. A table entr
 comparison if members or a querier are on the other side of the link.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ are insignificant. If memberships can expire or the network changes while a tool
 the duration of the tolerance.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.plan.types.model import Plan

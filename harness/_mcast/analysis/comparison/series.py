@@ -5,8 +5,6 @@ and an absent entry has the state None. Events before time 0 determine the state
 whether a period in which the runs differ is significant.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The handling of unregistered groups is compared only if both runs emulate the sw
 report that it floods for lack of a querier, so its behaviour shows only in the deliveries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from ipaddress import IPv6Address

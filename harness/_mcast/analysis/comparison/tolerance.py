@@ -7,8 +7,6 @@ test host's scheduling delays and the coarseness of kernel timers. These delays 
 can postpone the effect of the previous delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.net.protocols.querier_config import QuerierConfig

@@ -11,8 +11,6 @@ The time of the last report is inferred from the expiry, and random loss cannot 
 For a table expectation, only the last change is reported.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from .model import Explanation, Hop, HopKind

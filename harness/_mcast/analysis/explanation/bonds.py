@@ -1,7 +1,5 @@
 """Explanations for bonds: which member link carried a datagram, and how a failover contributed to a loss."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ A citation is a suffix for the clause that states the cause, for example
 changed a setting that concerns the cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
 from string import digits

@@ -4,8 +4,6 @@ A plan calls a port ``p3`` and a VLAN of a switch ``alder.40``. For a switch wit
 knows them as ``Gi1/0/3`` and ``alder (VLAN 40)``.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The lab's neighbour tables show whether the request or the reply could be addres
 messages of ARP (RFC 826) or neighbour discovery (RFC 4861) are traced instead, like any other datagram.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_address
 

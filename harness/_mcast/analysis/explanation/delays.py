@@ -1,7 +1,5 @@
 """Name the links and queues that delayed a datagram, in the order of their share of the delay."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.plan.types.impairment import format_bandwidth, without_redundant_limits

@@ -1,7 +1,5 @@
 """Explanations for frames that a partition, ACL, port isolation, bridge firewall or storm control drops."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import assert_never
 

@@ -3,8 +3,6 @@
 ``HostFirewall`` evaluates the user's rules. Unsupported rules are quoted without drawing a conclusion.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from ipaddress import ip_address
@@ -151,7 +149,7 @@ def _planned_rule(case: TracedDatagram, host: PlanHost, direction: Direction, pa
         firewall = HostFirewall.of(host.firewall, case.network.plan.addresses_of(host))
         assert firewall is not None
         ruling = firewall.evaluate(direction, replace(packet, interface=host.interface))
-    except (TooManyRulesError, UnsupportedRuleError):
+    except TooManyRulesError, UnsupportedRuleError:
         return None
     if ruling.passes:
         return "" if ruling.is_certain else None

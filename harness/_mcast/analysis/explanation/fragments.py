@@ -1,7 +1,5 @@
 """Explains losses that only fragmented datagrams suffer, because the receiver has to reassemble them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 A host's firewall may block traffic even if the plan specifies that the host sends, receives or responds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address

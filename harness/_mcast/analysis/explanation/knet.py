@@ -4,8 +4,6 @@ The recorded link states determine which link carries a message. If no link is u
 pings instead, in both directions, because their loss is the reason why the message was never sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Explain a live port from the states that the lab has recorded: expired members and blocking."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from _mcast.plan.types.live_ports import LiveMember, LivePort, PortStatus

@@ -5,8 +5,6 @@ yields a chain of sentences in which each sentence explains the previous sentenc
 cause or where the records give no further evidence.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 

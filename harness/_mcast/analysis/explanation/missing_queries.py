@@ -1,7 +1,5 @@
 """Explanations of why a host received no query: either there is no querier or its queries are lost."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.net.protocols.dialect import Dialect

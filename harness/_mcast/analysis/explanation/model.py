@@ -3,8 +3,6 @@
 These are plain data and can be pickled or converted directly to JSON. Text fields contain complete phrases.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 

@@ -5,8 +5,6 @@ an existing entry with unicast probes, and falls back to a broadcast or multicas
 neither exchange succeeds.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

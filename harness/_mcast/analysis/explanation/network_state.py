@@ -4,8 +4,6 @@ The state is derived from the plan and from the timeline steps recorded as carri
 times. It is independent of any datagram.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Container, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Explains why a failure became a long outage: a lack of quorum, or the timers of corosync."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from _mcast.plan.types.fencing import FencingKind

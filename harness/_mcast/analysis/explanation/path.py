@@ -5,8 +5,6 @@ single path. If the only path includes a link that is blocked or down, that path
 explanation can point out the link.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 

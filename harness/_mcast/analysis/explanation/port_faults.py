@@ -1,7 +1,5 @@
 """Explains a missing or inactive link by the port settings or the power failure that cause it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from _mcast.plan.resolve.device_names import chassis_of

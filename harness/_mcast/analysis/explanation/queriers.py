@@ -5,8 +5,6 @@ expire (RFC 2236 section 3, RFC 2710 section 4). Each function yields a sequence
 sentence explains the previous sentence.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 

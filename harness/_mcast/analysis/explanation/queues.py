@@ -1,7 +1,5 @@
 """Explain the effect of a rate-limited link from the recorded drops and waiting times of its queue."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.name_matching import format_names

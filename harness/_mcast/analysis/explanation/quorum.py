@@ -1,7 +1,5 @@
 """Explains why a cluster node has or lacks quorum, from its recorded votes and its configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ that code knows whether the records prove the reason. A *root cause* is a settin
 failure, and a *consequence* is the effect on a switch. Unmarked reasons are evidence only.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Determines from the receiver's group and stream memberships whether the receiver wants a datagram."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.plan.types.model import Cast, PlanStream

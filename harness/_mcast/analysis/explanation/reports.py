@@ -4,8 +4,6 @@ Reports travel along the datagram's path in reverse. A link may lose them, and a
 them, not forward them, or have no entry for the receiver.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Each network is traced separately. The datagram enters a network through a route
 TTL, and its destination in that network is the next router or the final receiver.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import pairwise, permutations

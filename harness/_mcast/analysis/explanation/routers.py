@@ -5,8 +5,6 @@ membership reports there, and upstream switches depend on these reports (RFC 454
 section 3 for MLD).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.net.protocols.causes import UNEXPLAINED, CauseKind

@@ -5,8 +5,6 @@ unverified or inherited from another profile. A setting that the scenario change
 scenario.
 """
 
-from __future__ import annotations
-
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.plan.settings.mld import shares_settings
@@ -47,7 +45,7 @@ def setting(switch: PlanSwitch, config: SnoopingConfig, name: str, *fields: str)
     try:
         profile = load(switch.profile)
         origin = profile.source_of(shipped.get(name, name))
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return f"profile {switch.profile}"
     compared = ((field, shipped.get(field, field)) for field in fields or (name,))
     if any(getattr(config, field) != getattr(profile, own) for field, own in compared):

@@ -5,8 +5,6 @@ bridge's built-in querier, which sends untagged queries. The explanations are de
 recorded in all VLANs, so they also work for a real Linux bridge, which does not record why its tables change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.scenario.source.duration import text as seconds

@@ -1,7 +1,5 @@
 """The timeline steps of a run, as explanations cite them."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Explanations for storm control, which drops incoming multicast above a rate limit."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The lookups return facts from the run's records, such as the last table change o
 modules derive the reasons from these facts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum

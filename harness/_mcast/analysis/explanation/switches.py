@@ -6,8 +6,6 @@ floods until a querier is known but does not report this as a mode (docs/interna
 behaviour is added here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address

@@ -5,8 +5,6 @@ Each hop is marked ``ok`` (passes), ``STOP`` (dropped), ``LOSS`` (random), ``?``
 the same lines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

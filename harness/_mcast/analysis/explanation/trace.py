@@ -5,8 +5,6 @@ send time and its arrival at a switch. If the tables contradict the observed out
 at slightly earlier and later times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import product

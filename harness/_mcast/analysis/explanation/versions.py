@@ -4,8 +4,6 @@ The switch forwards such messages like any message of unknown type (RFC 4541 sec
 learn members from such reports, or router ports from such queries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.net.protocols.dialect import Dialect

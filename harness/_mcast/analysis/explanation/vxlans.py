@@ -3,8 +3,6 @@
 The outer packet is a datagram in the underlay network and is explained like any other.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.net.protocols.firewall.packet import Direction

@@ -1,7 +1,5 @@
 """The records of nodes that boot systemd."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -4,8 +4,6 @@ The wording in this module is only shown to users and may change. ``run.jsonl`` 
 ``stored_causes``.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache, lru_cache
 

@@ -5,8 +5,6 @@ is formed. A node that has been stopped or has crashed is in no ring. A paused n
 cannot use its quorum.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

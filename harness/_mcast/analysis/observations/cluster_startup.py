@@ -1,7 +1,5 @@
 """Identifies the messages that a cluster sends before a healthy network lets its ring form."""
 
-from __future__ import annotations
-
 from _mcast.plan.types.implementations import Made
 from .history import History
 

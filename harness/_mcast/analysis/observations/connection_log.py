@@ -1,7 +1,5 @@
 """The results of a run's connection probes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from .host_checks import ConnectionsProbed, NeighbourFault

@@ -1,7 +1,5 @@
 """The copies, the one-way delays and the order of the datagrams that hosts have received from one sender."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Iterable
@@ -108,7 +106,7 @@ class Flow:
                 if delay_us:
                     try:
                         stored[host][sequence] = delay_us
-                    except (KeyError, OverflowError):
+                    except KeyError, OverflowError:
                         self._store_delay(host, sequence, delay_us)
             elif row[sequence] < _MAX_COUNT:
                 row[sequence] += 1

@@ -5,8 +5,6 @@ sender and receiver, so that they can be counted with ``bytes.count``. This modu
 does not depend on expectations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from copy import copy
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The records of the checks that a lab performs on its hosts: connections, neighbours and kernel state."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -1,7 +1,5 @@
 """The state of each cluster node's kronosnet links and its data MTU over time."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable
 

@@ -9,8 +9,6 @@ scheduled time until it completes, plus a guard interval at both ends. A host th
 before its start time, and counts as a member from its start time.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 

@@ -5,8 +5,6 @@ run that was killed can be evaluated up to that point. Records are immutable and
 ``KINDS`` maps each short name used in the file ("t") to its class.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from _mcast.net.protocols.causes import NO_CAUSE, TableChangeCause

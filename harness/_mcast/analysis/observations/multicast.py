@@ -1,7 +1,5 @@
 """The records of the multicast that user programs send and receive, and their index for each host."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
@@ -102,7 +100,7 @@ class SocketsSeen(MulticastRecord):
     @property
     def sockets(self) -> list[BoundSocket]:
         """The host's UDP sockets."""
-        return list(map(BoundSocket, self.addresses, self.ports, self.queued, self.drops))
+        return list(map(BoundSocket, self.addresses, self.ports, self.queued, self.drops, strict=False))
 
     def joined(self, group: str) -> dict[str, str]:
         """Return the source filter of each interface on which the host has joined a group."""

@@ -3,8 +3,6 @@
 Times are seconds of scenario time, shown with one to three decimal places.
 """
 
-from __future__ import annotations
-
 from _mcast.plan.types.fencing import ResetCause
 from .causes import format_cause, in_brackets
 from .model import Mode, NodeReset, TableUpdate

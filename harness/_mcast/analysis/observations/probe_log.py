@@ -1,7 +1,5 @@
 """The requests, replies and statistics of probe tools, indexed by host, peer and addressing mode."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Infer the multicast groups of user programs from the switches' membership tables."""
 
-from __future__ import annotations
-
 import math
 
 from .history import History

@@ -1,7 +1,5 @@
 """The output and exit statuses of the user programs in a run."""
 
-from __future__ import annotations
-
 import math
 import re
 import signal

@@ -1,7 +1,5 @@
 """The records of user programs: their start, their output, their logs and their exit."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 MAX_LINE_LENGTH = 1 << 16

@@ -5,8 +5,6 @@ class order. The file is append-only. If a run is killed, at most the last line 
 lines remain valid.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import time
@@ -14,7 +12,7 @@ from dataclasses import MISSING, fields
 from functools import cache
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Annotated, Any, NotRequired, Self, cast, get_type_hints
+from typing import TYPE_CHECKING, Annotated, Any, NotRequired, Self, TypedDict, cast, get_type_hints
 
 from _mcast.errors import Problem, ScenarioError, write_error
 from _mcast.net.protocols.causes import TableChangeCause
@@ -295,7 +293,6 @@ def _adapter(kind: str) -> TypeAdapter[dict[str, Any]]:
     """
     # A lab process only writes records, and must not pay for these imports.
     from pydantic import AfterValidator, ConfigDict, Strict, TypeAdapter, with_config  # noqa: PLC0415
-    from typing_extensions import TypedDict  # noqa: PLC0415  pydantic requires it before Python 3.12
 
     stored_types = {
         tuple[str, ...]: Annotated[tuple[str, ...], Strict(False)],

@@ -3,8 +3,6 @@
 Times are sums and products of decimal fractions, so 0.1 * 3 must compare equal to 0.3.
 """
 
-from __future__ import annotations
-
 from _mcast.plan.types.model import PlanStream
 from .spans import Spans
 

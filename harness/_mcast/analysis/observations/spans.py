@@ -4,8 +4,6 @@ The ranges in a ``Spans`` value are sorted, disjoint and non-empty. Thirty thous
 a single range, which makes them cheap to evaluate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 Spans = tuple[tuple[int, int], ...]

@@ -5,8 +5,6 @@ as a cause of kind UNKNOWN, which changes the explanations and verdicts of exist
 that users see is in the ``causes`` module.
 """
 
-from __future__ import annotations
-
 from _mcast.net.protocols.causes import CauseKind, TableChangeCause
 
 STORED_SENTENCES = {

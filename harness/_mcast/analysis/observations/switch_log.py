@@ -1,7 +1,5 @@
 """The event logs of the switches, and reconstruction of their tables at any point in time."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Container, Iterable, Iterator

@@ -3,8 +3,6 @@
 A conditional assumption is relevant only if certain conditions hold during a run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property

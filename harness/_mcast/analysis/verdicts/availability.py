@@ -4,8 +4,6 @@ The computation time depends on the number of records, not on the length of the 
 any number of regular deliveries.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass

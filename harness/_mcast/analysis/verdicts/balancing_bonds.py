@@ -4,8 +4,6 @@ The model uses only the active member of such a bond. The kernel also sends on e
 considers up, so the two differ while one of several members cannot deliver.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

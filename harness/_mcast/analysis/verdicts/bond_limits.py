@@ -1,7 +1,5 @@
 """Find the passes that a simplified bond, MLAG pair or neighbour table cannot justify."""
 
-from __future__ import annotations
-
 from _mcast.plan.neighbours import can_stop_resolution
 from _mcast.plan.types.filters import SwitchFilter
 from _mcast.plan.types.mlag_filters import member_states, members_up

@@ -1,7 +1,5 @@
 """Choose the datagram whose trace explains a failed expectation, and state the cause."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

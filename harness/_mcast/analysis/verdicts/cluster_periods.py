@@ -3,8 +3,6 @@
 The state of a cluster changes only with a record or a timeline step, so only those times are examined.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from dataclasses import replace
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Evaluation of a cluster's ring membership and quorum at a given time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

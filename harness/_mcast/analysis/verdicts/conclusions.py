@@ -1,7 +1,5 @@
 """Builds the sentence that summarises why a delivery expectation failed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Evaluation of the expectation that the connections of a traffic entry work or fail at a given time."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.plan.types.connections import PlanConnections

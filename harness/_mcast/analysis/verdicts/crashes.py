@@ -7,8 +7,6 @@ With the udp transport, corosync 3.1.7 can abort if a join message arrives while
 an old ring. See ``engine/common/corosync_log.py`` for the race. The built-in node never aborts.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ Such an expectation specifies either a loss ratio for each sender/receiver pair,
 receivers get each sender's datagrams. Both forms can also bound the number of duplicates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Each expected symptom is replaced with the expectation that a healthy network wo
 expectation, and the failure is explained like any other.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

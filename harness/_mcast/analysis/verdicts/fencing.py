@@ -4,8 +4,6 @@ The rules follow the documented timers, which docs/reference/clusters.md lists. 
 software, the recorded resets take precedence.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

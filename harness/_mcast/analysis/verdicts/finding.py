@@ -4,8 +4,6 @@ Each kind of expectation produces a ``Finding``. ``judge`` then accounts for dro
 and turns the finding into a verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

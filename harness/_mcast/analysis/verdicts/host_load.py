@@ -11,8 +11,6 @@ If the installed corosync aborted because of a race during start-up, the lab did
 written. This casts doubt on every later result, whether it passed or failed.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable

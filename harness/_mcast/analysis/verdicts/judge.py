@@ -5,8 +5,6 @@ neither drops or delays on the test host nor the crash of an installed tool infl
 unreliable result is always inconclusive and never a pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import assert_never

@@ -1,7 +1,5 @@
 """The periods in which the phase of kronosnet's timers decides when its links return after an outage."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import permutations

@@ -6,8 +6,6 @@ time, so only the rounding of their timestamps is tolerated. A program advances 
 clock, so a slightly exceeded bound is inconclusive in a run with programs.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Evaluation of how much multicast traffic reaches hosts that have not joined the group."""
 
-from __future__ import annotations
-
 from _mcast.plan.types.model import ExpectLoad
 from ..observations.history import History
 from . import phrases

@@ -4,8 +4,6 @@ Verdicts are plain data and can be pickled. Colour and layout are left to the re
 created only by ``judge`` and ``judge_history``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum

@@ -1,7 +1,5 @@
 """Evaluation of the parts of a cluster expectation that concern delivery pauses, fencing and links."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import combinations, islice

@@ -10,8 +10,6 @@ step, because their order relative to the step is unknown, and datagrams schedul
 joining or leaving.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Finds the switches and ports that can carry the multicast traffic evaluated by an expectation."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable
 

@@ -1,7 +1,5 @@
 """Formats time windows, ratios and bounds for verdicts. This extends ``observations.phrases``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.plan.types.model import UNBOUNDED

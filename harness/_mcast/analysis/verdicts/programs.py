@@ -1,7 +1,5 @@
 """Evaluate expectations about the output and exit statuses of user programs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -5,8 +5,6 @@ replay therefore tries all of them, and a node is safe or fenced only if they ag
 decides when the ring readmits a node, the replay also tries a run in which it does not.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator

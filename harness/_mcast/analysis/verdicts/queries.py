@@ -1,7 +1,5 @@
 """Evaluation of the number of queries that hosts received in a time window."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -6,8 +6,6 @@ duplicated fragments of one timeout could fill a host's memory. A lab does not s
 that receives fragments only from a probe tool or a cluster.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

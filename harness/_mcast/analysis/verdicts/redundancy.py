@@ -1,7 +1,5 @@
 """Finds the kronosnet links and quorum device votes that a cluster lacks at a given time."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from itertools import permutations
 

@@ -5,8 +5,6 @@ is relative to the number of requests sent, which can differ from the tool's out
 first reply.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

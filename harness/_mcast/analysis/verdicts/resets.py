@@ -4,8 +4,6 @@ A reset is a fact. The absence of a reset counts only if the software had starte
 shows only one phase of a Proxmox VE manager, so the node must also be safe in the other phases.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.plan.types.fencing import FencingKind, FencingPolicy

@@ -1,7 +1,5 @@
 """Find the passes that depend on a static route, because the router had no usable join for the traffic."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from ipaddress import ip_address
 from itertools import chain, permutations, product

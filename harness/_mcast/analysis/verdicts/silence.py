@@ -6,8 +6,6 @@ the time window or the stream ends, or when the receiver leaves the group. Datag
 cause gaps, but the transit time of the stream's first datagram does not.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Decide whether a stall of the test host can have changed the result of a run."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Evaluation of a switch's tables at a given time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.net.protocols.dialect import Dialect

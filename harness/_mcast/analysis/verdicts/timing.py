@@ -6,8 +6,6 @@ the stop cannot be located more precisely. This interval must overlap the expect
 before the stop must arrive, and no datagram may arrive after the stop.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -3,8 +3,6 @@
 A real host then stops sending at a random time, which a run with permanent neighbour entries cannot show.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The periods in which chance decides whether a cluster's ring readmits a node that it has excluded."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.net.protocols.ha_manager import RETRY_S

@@ -4,8 +4,6 @@ A fix is verified if, under the same expectations, the run without the change fa
 change passes. The definition applies to runs in the model and in a lab.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from .model import Status

@@ -1,7 +1,5 @@
 """``mcast capture``: print or save the traffic on an interface of a persistent lab."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Iterator

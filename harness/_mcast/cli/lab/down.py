@@ -1,7 +1,5 @@
 """``mcast down``: stop a persistent lab."""
 
-from __future__ import annotations
-
 import click
 
 from _mcast.engine.control import addresses, client

@@ -1,7 +1,5 @@
 """``mcast exec``: run a program on a node of a persistent lab, as if it had been started there."""
 
-from __future__ import annotations
-
 import click
 
 from _mcast.engine.control import client

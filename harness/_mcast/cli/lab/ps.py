@@ -1,7 +1,5 @@
 """``mcast ps``: list the current user's persistent labs."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from typing import Any

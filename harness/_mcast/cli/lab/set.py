@@ -1,7 +1,5 @@
 """``mcast set``: apply timeline steps to a persistent lab."""
 
-from __future__ import annotations
-
 import click
 
 from _mcast.engine.control import client

@@ -1,7 +1,5 @@
 """``mcast shell``: open a shell on a node of a persistent lab, with the node's name in the prompt."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``mcast traffic``: start and stop the streams of a persistent lab, and show which hosts receive them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -1,7 +1,5 @@
 """``mcast up``: build a scenario's network as a persistent lab."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from dataclasses import replace

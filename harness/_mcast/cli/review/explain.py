@@ -1,7 +1,5 @@
 """``mcast explain``: trace a datagram hop by hop, using a prediction or the records of a run."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

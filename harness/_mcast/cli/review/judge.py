@@ -1,7 +1,5 @@
 """``mcast judge``: re-evaluate the records of a run without a lab."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

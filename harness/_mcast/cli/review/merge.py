@@ -1,7 +1,5 @@
 """``mcast report merge``: combine the results of shards into one report, JUnit file and exit code."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections import Counter

@@ -1,7 +1,5 @@
 """``mcast report``: render run folders as one HTML file."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

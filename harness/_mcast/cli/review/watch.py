@@ -1,7 +1,5 @@
 """``mcast watch``: show a run in the terminal, either live or replayed from its folder."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import sys

@@ -1,7 +1,5 @@
 """``mcast check``: report all errors in scenario files without building a lab."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """``mcast draw``: draw a diagram of a scenario's network."""
 
-from __future__ import annotations
-
 import json
 import sys
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """``mcast examples``: list the bundled scenarios by symptom, or copy one with the files that it needs."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Write the results of ``mcast run`` as a JUnit file, for the ``--junit`` option."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``mcast plan``: print a scenario with every name, port, address and time resolved."""
 
-from __future__ import annotations
-
 import json
 
 import click

@@ -1,7 +1,5 @@
 """``mcast predict``: compute verdicts with the model, without a lab, a kernel or privileges."""
 
-from __future__ import annotations
-
 import os
 import sys
 from dataclasses import replace

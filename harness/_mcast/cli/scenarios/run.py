@@ -1,7 +1,5 @@
 """``mcast run``: build, run and evaluate labs concurrently."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from dataclasses import replace

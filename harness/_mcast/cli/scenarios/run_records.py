@@ -5,8 +5,6 @@ the runs in the same way. ``mcast report merge`` stores the new durations instea
 imported only if durations or shards are used.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING

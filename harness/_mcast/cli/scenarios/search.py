@@ -1,7 +1,5 @@
 """``mcast search``: find a sequence of faults that violates a scenario's expectations."""
 
-from __future__ import annotations
-
 import json
 import sys
 from typing import Any

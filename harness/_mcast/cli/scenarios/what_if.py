@@ -1,7 +1,5 @@
 """``mcast what-if``: predict every combination of settings and tabulate the outcomes."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """``mcast calibrate``: measure a switch from outside, and write its profile."""
 
-from __future__ import annotations
-
 import json
 import math
 import os
@@ -225,7 +223,7 @@ def _calibrate(
         exit_code, message = ExitCode.PASSED, ""
         try:
             run_procedure(procedure, ports, survey=survey, on_progress=show_progress)
-        except (KeyboardInterrupt, click.Abort):
+        except KeyboardInterrupt, click.Abort:
             exit_code, message = ExitCode.INTERRUPTED, "interrupted"
         except ArgumentError as error:
             exit_code, message = error.exit_code, str(error)

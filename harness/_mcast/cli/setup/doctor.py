@@ -1,7 +1,5 @@
 """``mcast doctor``: check the host's capabilities and suggest a fix for each missing capability."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict

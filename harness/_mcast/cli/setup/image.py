@@ -1,7 +1,5 @@
 """``mcast image``: prepare, list and remove the images that nodes run from."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator, Sequence

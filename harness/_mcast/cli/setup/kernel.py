@@ -1,7 +1,5 @@
 """``mcast kernel``: build and list kernels for the ``virtual`` backend."""
 
-from __future__ import annotations
-
 import sys
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``mcast mininet``: show how to use the harness's switches and topologies in Mininet."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import sys

@@ -2,8 +2,6 @@
 behaviour differs.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

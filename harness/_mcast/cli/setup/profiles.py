@@ -3,8 +3,6 @@
 This command only displays profile data. A name is either a bundled profile or the path of a custom profile.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -162,7 +160,7 @@ def describe_value(setting: str, value: Value) -> str:
 def _table(found: Sequence[Profile]) -> str:
     rows = [_HEADINGS, *(_row(profile) for profile in found)]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    lines = ["  ".join(map(str.ljust, row, widths, strict=True)).rstrip() for row in rows]
     return "\n".join((*lines, "", _TABLE_NOTES))
 
 

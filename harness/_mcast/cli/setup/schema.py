@@ -1,7 +1,5 @@
 """``mcast schema``: print a JSON schema, or the modeline that makes editors use it for completion."""
 
-from __future__ import annotations
-
 import click
 
 from _mcast.errors import ExitCode

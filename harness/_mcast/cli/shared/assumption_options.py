@@ -1,7 +1,5 @@
 """The command-line options that control how commands handle the assumptions that a result depends on."""
 
-from __future__ import annotations
-
 import click
 
 from _mcast.engine.runner.sensitivity import STRICT_ALTERNATIVES

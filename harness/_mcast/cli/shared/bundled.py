@@ -1,7 +1,5 @@
 """Let a command read the bundled scenarios, schemas and example sites from any working directory."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

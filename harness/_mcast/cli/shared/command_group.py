@@ -1,7 +1,5 @@
 """A command group that suggests a command for a mistyped name."""
 
-from __future__ import annotations
-
 import click
 
 

@@ -1,7 +1,5 @@
 """The options that many commands have. A command may replace their ``help``."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

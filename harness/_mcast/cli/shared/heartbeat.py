@@ -6,8 +6,6 @@ supplies the current activity. Without one, the heartbeat prints the name of the
 Commands fork their workers. A child has no heartbeat, because it inherits only the thread that forked.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import signal
@@ -96,7 +94,7 @@ def _is_waiting_for_reader() -> bool:
     """Return whether standard output is a full pipe, as it is while the user reads the result in a pager."""
     try:
         _, writable, _ = select.select([], [sys.stdout], [], 0)
-    except (OSError, ValueError):  # The stream has no descriptor, or this is Windows.
+    except OSError, ValueError:  # The stream has no descriptor, or this is Windows.
         return False
     return not writable
 

@@ -1,7 +1,5 @@
 """The ``--backend`` and ``--kernel`` options of the commands that build labs."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any

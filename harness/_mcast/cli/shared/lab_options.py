@@ -1,22 +1,18 @@
 """Shared helpers for commands that use a persistent lab: lab selection and usage hints."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeVar
 
 import click
 
 from _mcast.engine.control import addresses, client
 
-Command = TypeVar("Command", bound=Callable[..., object])
 NODE = "n1"
 _ADMIN_PATHS = ("/usr/local/sbin", "/usr/sbin", "/sbin")
 """Directories that contain ``ip``, ``tcpdump`` and corosync, but may not be on an ordinary user's PATH."""
 
 
-def lab_option(command: Command) -> Command:
+def lab_option[Command: Callable[..., object]](command: Command) -> Command:
     """Add the ``--lab NAME`` option, which is required if several labs are running."""
     text = "Name of the lab, or a prefix of its name. Required only if several labs are running."
     return click.option("--lab", metavar="NAME", help=text)(command)

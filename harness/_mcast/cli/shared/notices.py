@@ -1,7 +1,5 @@
 """The notices that precede a slow lab on stderr: the preliminary result, and a missing kernel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import click

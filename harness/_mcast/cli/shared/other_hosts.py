@@ -1,7 +1,5 @@
 """The user's confirmation that test traffic may be sent to a switch on which other hosts are present."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

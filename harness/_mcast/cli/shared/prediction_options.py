@@ -1,7 +1,5 @@
 """Shared options for commands that make many predictions: parallelism and caching."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext

@@ -4,8 +4,6 @@ The display only listens to run events. It shows nothing during the first second
 heartbeat repeats the latest activity. The seconds count from the start of the command.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import time

@@ -1,7 +1,5 @@
 """Discard the earlier reports that a command line names, so that a failed command leaves no stale result."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """Print run results on stdout, as text or as one JSON document, and compute the overall exit code."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -3,8 +3,6 @@
 All errors in all files are reported before anything runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The types of the option values that several commands accept."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -6,8 +6,6 @@ another harness version are ignored. Several commands can therefore share the di
 only costs time.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import time

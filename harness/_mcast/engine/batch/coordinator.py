@@ -1,7 +1,5 @@
 """Dispatches a batch of predictions to local processes or to a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable
 from contextlib import closing
 from dataclasses import dataclass, field
@@ -71,7 +69,7 @@ class Batch:
                 if self.cache is not None and isinstance(found, BatchResult) and not found.is_earlier:
                     self.cache.store(found)
                 yield number, found
-        except (KeyboardInterrupt, HostError):
+        except KeyboardInterrupt, HostError:
             self.is_broken = True
             raise
 

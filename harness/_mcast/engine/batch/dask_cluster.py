@@ -5,8 +5,6 @@ the prediction. The scheduler reassigns the tasks of a lost worker. This is the 
 distributed (https://distributed.dask.org).
 """
 
-from __future__ import annotations
-
 import asyncio
 import copyreg
 import io
@@ -20,7 +18,7 @@ from collections.abc import Callable, Generator, Iterable
 from concurrent.futures import CancelledError
 from pathlib import Path
 from queue import Empty, SimpleQueue
-from typing import TYPE_CHECKING, Any, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Self
 
 from _mcast.errors import HarnessError, HostError
 from .identity import identity
@@ -46,7 +44,6 @@ _VERSION_HINT = (
 )
 
 Known = Task | BatchResult[Any] | HarnessError
-Result = TypeVar("Result")
 
 
 class Cluster:
@@ -101,13 +98,13 @@ class Cluster:
             warnings.simplefilter("ignore", UserWarning)  # Dask warns about the size of large plans
             return self._client.submit(pickle.loads, call, key=f"mcast-{uuid.uuid4()}")
 
-    def _wait_for_workers(self, wait: Callable[..., Result]) -> Result:
+    def _wait_for_workers[Result](self, wait: Callable[..., Result]) -> Result:
         """Wait for a task's result, but only for as long as the Dask cluster has workers."""
         alone_s = time.monotonic()
         while True:
             try:
                 return wait(timeout=_POLL_INTERVAL_S)
-            except (Empty, TimeoutError):
+            except Empty, TimeoutError:
                 if self._count_threads():
                     alone_s = time.monotonic()
                 elif time.monotonic() - alone_s > _WORKERS_WITHIN_S:

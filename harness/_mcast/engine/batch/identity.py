@@ -3,8 +3,6 @@
 The version number is not enough, because checkouts and installations of the same version may differ.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import sys

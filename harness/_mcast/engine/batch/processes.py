@@ -4,8 +4,6 @@ Each worker handles one task at a time. Only the task and its result are passed 
 Ctrl-C terminates the workers immediately.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import time
@@ -13,7 +11,7 @@ import warnings
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import contextmanager
 from itertools import islice
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from _mcast.net.sockets.platform import cores, is_linux
 
@@ -27,11 +25,8 @@ remaining work.
 Starting the workers takes about 30 ms.
 """
 
-Answer = TypeVar("Answer")
-_Task = TypeVar("_Task")
 
-
-def answers(
+def answers[Answer](
     ask: Callable[[int], Answer], size: int, *, jobs: int | None = None
 ) -> Generator[tuple[int, Answer]]:
     """Compute the results for the task indexes 0 to ``size - 1``, and yield (index, result) as each finishes.
@@ -49,7 +44,9 @@ def answers(
             return
 
 
-def answers_to_stream(ask: Callable[[_Task], Answer], tasks: Iterable[_Task], jobs: int) -> Generator[Answer]:
+def answers_to_stream[Task, Answer](
+    ask: Callable[[Task], Answer], tasks: Iterable[Task], jobs: int
+) -> Generator[Answer]:
     """Yield the result of each task in order, computed by ``jobs`` workers or, for one job, by this process.
 
     A task is taken only when a worker is free, so ``tasks`` may be endless. Closing the generator terminates
@@ -72,7 +69,7 @@ def answers_to_stream(ask: Callable[[_Task], Answer], tasks: Iterable[_Task], jo
         yield from in_index_order(finish())
 
 
-def in_index_order(arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
+def in_index_order[Answer](arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
     """Yield results in index order, each as soon as all earlier results have arrived."""
     early: dict[int, Answer] = {}
     due = 0
@@ -90,7 +87,7 @@ The worker inherits the function from its parent.
 """
 
 
-def _in_parallel(
+def _in_parallel[Answer](
     ask: Callable[[int], Answer], numbers: range, processes: int
 ) -> Generator[tuple[int, Answer]]:
     from concurrent.futures import as_completed  # noqa: PLC0415  needed only for workers
@@ -101,9 +98,9 @@ def _in_parallel(
 
 
 @contextmanager
-def _workers(
-    ask: Callable[[_Task], Answer], processes: int
-) -> Iterator[Callable[[int, _Task], Future[tuple[int, Answer]]]]:
+def _workers[Task, Answer](
+    ask: Callable[[Task], Answer], processes: int
+) -> Iterator[Callable[[int, Task], Future[tuple[int, Answer]]]]:
     """Yield a function that submits a task with its index. An exception terminates the workers."""
     import multiprocessing  # noqa: PLC0415  needed only for workers
     from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415
@@ -116,9 +113,9 @@ def _workers(
         initargs=(ask, os.getpid()),
     )
 
-    def submit(number: int, task: _Task) -> Future[tuple[int, Any]]:
+    def submit(number: int, task: Task) -> Future[tuple[int, Any]]:
         with warnings.catch_warnings():
-            # Python 3.12 warns about forking with threads, but the workers use no locks of other threads.
+            # Python warns about forking with threads, but the workers use no locks of other threads.
             warnings.simplefilter("ignore", DeprecationWarning)
             return executor.submit(_answer, number, task)
 

@@ -1,11 +1,8 @@
 """Runs one prediction and extracts the result that the caller needs."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from _mcast.analysis.observations.model import Started
 from _mcast.errors import HarnessError
@@ -15,7 +12,6 @@ from ..runner.predict import predict_or_interrupt
 _EVENTS_PER_DEVICE = 15
 """The number of simulated events that take about as long as planning and evaluating one host or switch."""
 
-Wanted = TypeVar("Wanted")
 Extractor = Callable[..., Wanted]
 """A function that extracts a result from a prediction that produced verdicts.
 
@@ -40,7 +36,7 @@ class Task:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class BatchResult(Generic[Wanted]):
+class BatchResult[Wanted]:
     """The result of one prediction in a batch, with the digest of the request.
 
     ``is_earlier`` is true if an earlier run cached the result. ``work`` is the size of the prediction in
@@ -53,7 +49,7 @@ class BatchResult(Generic[Wanted]):
     is_earlier: bool = False
 
 
-def answer(task: Task, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
+def answer[Wanted](task: Task, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
     """Predict a plan and return the extracted result or the error. Raises KeyboardInterrupt."""
     plan = task.plan
     found = predict_or_interrupt(plan)
@@ -73,6 +69,6 @@ def task_key(task: Task, plan_digest: str) -> str:
     )
 
 
-def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:
+def request_digest[Wanted](plan_digest: str, ask: Extractor[Wanted]) -> str:
     """Return a digest that identifies a plan and the function that extracts a result from its prediction."""
     return hashlib.sha256(f"{ask.__module__}.{ask.__qualname__} {plan_digest}".encode()).hexdigest()

@@ -1,7 +1,5 @@
 """Collect the arrivals of stream datagrams at all hosts, and combine them into one record per datagram."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ Backends do not evaluate expectations or produce verdicts. A backend calls ``emi
 becomes available, and always tears down everything it built.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Create the built-in quorum service of a cluster node and the built-in qnetd server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.analysis.observations.model import ClusterQuorum

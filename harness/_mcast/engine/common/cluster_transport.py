@@ -1,7 +1,5 @@
 """Create the transport of a built-in cluster node, and convert the transport's events to records."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from dataclasses import replace

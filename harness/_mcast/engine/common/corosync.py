@@ -3,8 +3,6 @@
 This module creates the built-in Totem node for each host, and converts the node's events to records.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from dataclasses import replace

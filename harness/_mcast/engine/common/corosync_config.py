@@ -5,8 +5,6 @@ its own defaults. The lab supplies the node list, the addresses, the logging and
 A node's own files replace the generated ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields
 

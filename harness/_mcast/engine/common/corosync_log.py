@@ -4,8 +4,6 @@ Rings, link states and packet sizes come from corosync's log. The script that ru
 that votequorum reports, and the messages of its test application.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

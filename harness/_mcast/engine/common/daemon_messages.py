@@ -3,8 +3,6 @@
 All daemons of a node write to one stream, so each line is attributed to a daemon by its log format.
 """
 
-from __future__ import annotations
-
 import re
 
 _SYSLOG = re.compile(

@@ -1,7 +1,5 @@
 """Support for peer discovery as a tool in scenarios. This module creates the program for each host."""
 
-from __future__ import annotations
-
 import random
 
 from _mcast.net.protocols.probes.discovery import Discovery, DiscoveryConfig

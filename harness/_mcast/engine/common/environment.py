@@ -4,8 +4,6 @@ Every variable changes a program's memory allocations, and with them the timing 
 exact replay in another shell therefore needs a fixed environment, which omits unrelated variables.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

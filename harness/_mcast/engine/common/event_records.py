@@ -3,8 +3,6 @@
 This module has no side effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Read and write the files that a test copies to or from a node, and read the logs of programs."""
 
-from __future__ import annotations
-
 import errno
 import glob
 import os

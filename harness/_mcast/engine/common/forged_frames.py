@@ -1,7 +1,5 @@
 """Builds forged frames, which a host's own network stack would not send. This module has no side effects."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import assert_never
 

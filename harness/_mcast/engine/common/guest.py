@@ -1,7 +1,5 @@
 """Determine whether a lab runs in a kernel of the ``virtual`` backend, and which features that kernel has."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

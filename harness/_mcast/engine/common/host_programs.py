@@ -3,8 +3,6 @@
 This module performs no I/O. ``KINDS`` is the registry of tool kinds.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field

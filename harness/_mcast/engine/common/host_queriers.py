@@ -1,7 +1,5 @@
 """The state machine of a host's querier and its records, for all backends."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from _mcast.net.protocols.effects import Effect, MessageSeen, SnoopingTable, TableChange

@@ -3,8 +3,6 @@
 The simulator does not import the diagnosis, so a front end passes an implementation in its ``RunRequest``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol

@@ -1,7 +1,5 @@
 """Run the installed corosync, corosync-qdevice and corosync-qnetd for ``tool: system``."""
 
-from __future__ import annotations
-
 import json
 import random
 import sys

@@ -6,8 +6,6 @@ this queue. The queue itself only drops frames on overflow, in bursts of loss, o
 over a lossy member link.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The mcfirst tool, in its built-in and installed (ssmping 0.9.1) variants."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Mapping

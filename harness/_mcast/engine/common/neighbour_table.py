@@ -5,8 +5,6 @@ reserves its entries before it is built. Each block of entries is an abstract so
 releases when the lab's process exits.
 """
 
-from __future__ import annotations
-
 import errno
 import math
 import socket

@@ -1,7 +1,5 @@
 """The omping tool, in its built-in and installed (omping 0.0.5) variants."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from ipaddress import IPv4Address

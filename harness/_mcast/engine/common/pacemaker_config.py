@@ -1,7 +1,5 @@
 """Generate the cluster information base (CIB) with which the installed Pacemaker starts in a lab."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The result depends on the installed packages, and not on the folders that progra
 replay in virtual time would otherwise differ, because each new file consumes random numbers.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -3,8 +3,6 @@
 The program's sockets stay open, so its host remains a member of its groups and sends no ICMP errors.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterable

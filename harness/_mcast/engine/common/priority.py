@@ -6,8 +6,6 @@ priority is raised only while a scenario runs, because building a lab takes a lo
 labs.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress

@@ -4,8 +4,6 @@ Labs and the model run the same programs. Tools display hosts by address, as the
 they are given addresses. This module performs no I/O, and all randomness comes from the given seed.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import replace

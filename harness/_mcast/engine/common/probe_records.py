@@ -6,8 +6,6 @@ count do not change. ``flush`` writes the series that are still buffered. The on
 ``emit``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Read the state and the scheduler statistics of processes from /proc."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 

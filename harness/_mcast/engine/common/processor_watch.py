@@ -7,8 +7,6 @@ processor, and logs the times at which a thread woke late. All labs of a pool sh
 This file is also the helper's script, so it imports only the standard library.
 """
 
-from __future__ import annotations
-
 import os
 import struct
 import subprocess

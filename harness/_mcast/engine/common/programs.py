@@ -4,8 +4,6 @@ In lockstep, a test sends one request at a time and the lab answers it. All mess
 the lab runs in another process or in another kernel.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import zlib

@@ -1,7 +1,5 @@
 """Record the state changes and messages of a device's protocol state machines, for all backends."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 

@@ -8,8 +8,6 @@ their size, so scaling takes no capacity from them. If the queue would hold only
 stretched for those frames, and the other frames wait for the same fraction of the configured queue.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterator

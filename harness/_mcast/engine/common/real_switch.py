@@ -1,7 +1,5 @@
 """The options with which the user puts a real switch into a run. They never come from a scenario file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Self

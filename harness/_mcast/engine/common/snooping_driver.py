@@ -6,8 +6,6 @@ subclasses the driver. The subclass supplies received frames, implements sending
 tables change, and provides a timer for the state machines' deadlines. The driver never reads a clock itself.
 """
 
-from __future__ import annotations
-
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Iterable

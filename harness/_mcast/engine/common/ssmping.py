@@ -4,8 +4,6 @@ Tools that have the same server host share one ssmpingd, because only one proces
 The server belongs to the first of these tools, and runs as long as any of the tools is running.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Mapping
 

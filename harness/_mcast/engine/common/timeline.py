@@ -3,8 +3,6 @@
 A backend implements the operations and calls ``Timeline.carry_out`` when a step is due.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Protocol, assert_never
 

@@ -5,8 +5,6 @@ includes the user ID, and both sides check the peer's credentials. No command ca
 even if it runs as root.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

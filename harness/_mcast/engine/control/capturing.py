@@ -1,7 +1,5 @@
 """Capture traffic on an interface from inside a persistent lab, as pcap or as text."""
 
-from __future__ import annotations
-
 import select
 import signal
 import socket

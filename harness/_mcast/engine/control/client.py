@@ -1,7 +1,5 @@
 """The client for persistent labs, which selects a lab and sends requests to its daemon."""
 
-from __future__ import annotations
-
 import os
 import select
 import signal

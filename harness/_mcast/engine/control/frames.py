@@ -6,8 +6,6 @@ waiting for the other side. Data that cannot be sent yet is buffered, and a side
 reading any input that would enlarge the buffer.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import signal

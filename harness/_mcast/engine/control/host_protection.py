@@ -5,8 +5,6 @@ lab's process gives up the access before it builds the lab, so every program tha
 restrictions. They prevent accidents, not attacks: a program is still root and could unmount the covers.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Give a process the user, working directory and environment that its node's image specifies."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 from pathlib import Path

@@ -5,8 +5,6 @@ the standard streams and the terminal of ``mcast``, which waits for the child, f
 the child's status. If ``mcast`` is killed, the kernel kills the child.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

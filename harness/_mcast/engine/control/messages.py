@@ -3,8 +3,6 @@
 Each request and each response is one line of JSON, optionally accompanied by file descriptors.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Read the mount table of this process's namespace, and refresh a node's copies of the host's files."""
 
-from __future__ import annotations
-
 import os
 import re
 from contextlib import suppress

@@ -11,8 +11,6 @@ nearly full (drivers/tty/n_tty.c). The host therefore never has more than ``_UNR
 line.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import socket

@@ -4,8 +4,6 @@ On a terminal, the program gets a separate terminal in the lab and the local ter
 Ctrl-C, Ctrl-Z and window size changes therefore reach the program. All other streams go through pipes.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import select

@@ -5,8 +5,6 @@ multiplexer, so the user's program is run in those namespaces here and its stand
 client.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pickle

@@ -1,7 +1,5 @@
 """The signals that a command forwards to a program running in a persistent lab."""
 
-from __future__ import annotations
-
 import signal
 
 

@@ -1,7 +1,5 @@
 """Check an archive from ``docker save`` or in OCI format, and present it to skopeo."""
 
-from __future__ import annotations
-
 import io
 import lzma
 import tarfile

@@ -4,8 +4,6 @@ An ordinary user cannot give files to other users, and the guest kernel cannot r
 host's files. The record is stored beside the root file system. It omits the ordinary files of root.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import stat

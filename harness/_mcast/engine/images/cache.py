@@ -10,8 +10,6 @@ An image is added with a rename, so a partial image is never visible. A process 
 an exclusive lock on the source's folder, and a process that uses an image has a shared lock on its folder.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os
@@ -206,7 +204,7 @@ def _source_folder(source: str) -> Path:
 def _read_source(place: Path) -> SourceRecord | None:
     try:
         return SourceRecord(**json.loads((place / _SOURCE_FILE).read_bytes()))
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return None
 
 
@@ -231,5 +229,5 @@ def _read_image(place: Path) -> tuple[PreparedImage, int] | None:
             has_health_check=data["has_health_check"],
         )
         return image, data["size_bytes"]
-    except (OSError, ValueError, TypeError, KeyError):
+    except OSError, ValueError, TypeError, KeyError:
         return None

@@ -4,8 +4,6 @@ skopeo copies an image into an OCI layout and verifies its digests. It also read
 which the harness never sees. umoci applies the layers, confines them to the image, and resolves the user.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

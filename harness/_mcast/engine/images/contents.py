@@ -1,7 +1,5 @@
 """Find the Debian package that contains a program, in the index of a release's contents."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 
@@ -39,7 +37,7 @@ def find_packages(release: str, on_progress: ProgressCallback = lambda _: None) 
             complete = workspace.folder / file.name
             complete.write_text(json.dumps(packages), encoding="ascii")
             complete.replace(file)
-    except (ImageError, OSError):
+    except ImageError, OSError:
         return {}
     return packages
 

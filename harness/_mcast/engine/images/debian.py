@@ -3,8 +3,6 @@
 Unless the source is ``installed``, the packages are only extracted, which needs no privileges.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

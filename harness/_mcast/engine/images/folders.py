@@ -1,7 +1,5 @@
 """Copy a root file system from a folder, so that later edits do not affect a running lab."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import replace

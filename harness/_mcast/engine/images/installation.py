@@ -1,7 +1,5 @@
 """Install Debian packages with their maintainer scripts, in namespaces that protect the host."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

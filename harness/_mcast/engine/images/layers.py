@@ -1,7 +1,5 @@
 """Read the file attributes in the headers of an image's layers, which an ordinary user cannot extract."""
 
-from __future__ import annotations
-
 import stat
 import tarfile
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The limits on the size and the processor architecture of an image."""
 
-from __future__ import annotations
-
 import os
 import platform
 import stat

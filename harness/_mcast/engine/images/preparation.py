@@ -1,7 +1,5 @@
 """Return the cached image of a source, and prepare it first if necessary."""
 
-from __future__ import annotations
-
 import errno
 from itertools import tee
 from pathlib import Path

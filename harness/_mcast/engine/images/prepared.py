@@ -1,7 +1,5 @@
 """The description of an image that is ready for use."""
 
-from __future__ import annotations
-
 import signal
 from dataclasses import dataclass
 from pathlib import Path

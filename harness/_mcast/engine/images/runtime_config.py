@@ -1,7 +1,5 @@
 """Parse the default process in the ``config.json`` of an OCI runtime bundle, and the settings of an image."""
 
-from __future__ import annotations
-
 import json
 import re
 import signal
@@ -68,7 +66,7 @@ def _signal_number(text: str) -> int:
     try:
         base = int(name) if name.isdecimal() else signal.Signals[f"SIG{name}"].value
         number = base + sum(map(int, offset))
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         number = 0
     if number not in signal.valid_signals():
         raise ImageError(f'its STOPSIGNAL "{text}" is not a signal; build the image again')

@@ -1,7 +1,5 @@
 """List, hash and delete root file systems. No function follows a symbolic link out of them."""
 
-from __future__ import annotations
-
 import errno
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Run the external tools that prepare an image, and supervise their time and disk use."""
 
-from __future__ import annotations
-
 import errno
 import os
 import re

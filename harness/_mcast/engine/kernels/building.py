@@ -5,8 +5,6 @@
 The source is unpacked next to the location of the finished kernel, and is removed after the build.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import shutil

@@ -4,8 +4,6 @@
 Both have one folder per release, which holds the kernel and its configuration.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 from contextlib import suppress

@@ -5,8 +5,6 @@ Each pattern matches the text of Linux 6.1 to 7.3. A source tree in which a patt
 once is rejected, because the unpatched kernel would work but would not give reproducible results.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0 OR GPL-2.0-only
 """Check whether this host can build and run a kernel for virtual time."""
 
-from __future__ import annotations
-
 import platform
 
 from _mcast.errors import HostError

@@ -4,8 +4,6 @@
 of the package imports Mininet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Locate a Python interpreter that can import Mininet, and the programs that Mininet calls."""
 
-from __future__ import annotations
-
 import sys
 from importlib.util import find_spec
 from pathlib import Path

@@ -5,8 +5,6 @@ private /tmp. It passes the file descriptors of the nodes' namespaces to the lab
 namespaces in the same way as it does without Mininet.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -1,7 +1,5 @@
 """Convert options from Mininet's command line to a plan, through a generated scenario."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -8,8 +8,6 @@ it with the same code that a lab uses for the profile. It prints ``ready`` on st
 changes on standard error, and exits when standard input is closed.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 import sys

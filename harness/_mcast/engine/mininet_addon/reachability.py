@@ -5,8 +5,6 @@ test lasts for that time plus one minute. With ``speed=100`` the test takes 3 s.
 standard library.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 import subprocess

@@ -4,8 +4,6 @@ Each switch has a separate network namespace, in which a control process of the 
 bridge. Mininet creates the links, and starts and stops the process.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

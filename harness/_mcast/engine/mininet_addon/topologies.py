@@ -1,7 +1,5 @@
 """The bundled topologies for Mininet: ``--topo two-switches,8`` or ``--topo star,leaves=3,nodes=9``."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import partial

@@ -5,8 +5,6 @@ model never reads a clock or any host state, and all randomness comes from the p
 therefore always produces the same records.
 """
 
-from __future__ import annotations
-
 import math
 
 from _mcast.errors import LabError

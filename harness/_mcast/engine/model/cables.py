@@ -4,8 +4,6 @@ A link end drops everything while it is down, and drops packets that exceed the 
 filters and then impairments apply to the remaining traffic. Each end has its own seeded random generator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial

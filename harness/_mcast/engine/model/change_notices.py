@@ -1,7 +1,5 @@
 """Notify programs of changes to the simulated network, so that they can omit repetitive traffic."""
 
-from __future__ import annotations
-
 from _mcast.net.protocols.probes.program import Endpoint, NetworkChanged
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from .cables import LinkEnd

@@ -6,8 +6,6 @@ address. Entries never expire during a run, because probe tools send more often 
 timeout.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.net.protocols.firewall.packet import ConntrackState, Direction

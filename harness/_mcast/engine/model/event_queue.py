@@ -11,8 +11,6 @@ There are three queues:
   earlier frames have arrived, because it would be behind them on every link.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections import deque

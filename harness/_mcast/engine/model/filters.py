@@ -3,8 +3,6 @@
 Each filter is applied at the end of the link that sends the frames.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from _mcast.net.protocols.firewall.frames import packet_from_frame

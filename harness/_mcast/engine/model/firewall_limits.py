@@ -1,7 +1,5 @@
 """Rejects the host firewalls that the model cannot evaluate, before and during a run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache

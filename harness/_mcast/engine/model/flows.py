@@ -9,8 +9,6 @@ Code that changes the forwarding state must notify the flows first, so that the 
 datagrams that were sent under the old state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import partial

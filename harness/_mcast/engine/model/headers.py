@@ -1,7 +1,5 @@
 """Build packet headers for simulated datagrams, so that a bond can hash them to select a member link."""
 
-from __future__ import annotations
-
 from _mcast.net.protocols.link_aggregation import datagram_headers
 from _mcast.net.wire.membership import Address
 from _mcast.plan.resolve.addresses import mac_bytes

@@ -6,8 +6,6 @@ firewall applies only to the network stack. Emulated hosts, a querier's capture 
 the link directly and bypass the firewall.
 """
 
-from __future__ import annotations
-
 import errno
 import math
 from collections.abc import Callable, Iterable

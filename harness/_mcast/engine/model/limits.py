@@ -1,7 +1,5 @@
 """Detect plans that the model cannot simulate, before the run starts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.name_matching import format_names

@@ -3,8 +3,6 @@
 Any operation that changes how datagrams are forwarded must notify ``Flows`` first.
 """
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Processing on the receiving host is out of scope. The computation is determinist
 impairments, datagrams are simulated individually instead (``LinkEnd.carry_data``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import chain

@@ -5,8 +5,6 @@ the program, and performs the actions that the program requests in order. The dr
 decisions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.net.protocols.probes.program import (

@@ -4,8 +4,6 @@ The model cannot run installed programs (``tool: system``). It runs the built-in
 their results.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import partial
 

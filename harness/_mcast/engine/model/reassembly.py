@@ -4,8 +4,6 @@ Only individually simulated datagrams can be incomplete. While a memory is nearl
 datagrams are therefore simulated individually, so that each one can be checked against it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

@@ -11,8 +11,6 @@ has changed, and that the network has carried no frames other than general queri
 existing entries.
 """
 
-from __future__ import annotations
-
 from _mcast.net.protocols.frame_classification import Renewal
 from .cables import LinkEnd
 from .event_queue import EventQueue

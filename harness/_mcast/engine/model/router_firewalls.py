@@ -1,7 +1,5 @@
 """The firewalls of simulated routers, which ``linux`` commands load."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

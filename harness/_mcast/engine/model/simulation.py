@@ -7,8 +7,6 @@ finished learning the memberships. Convergence takes as long as it does for a la
 to scenario seconds.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

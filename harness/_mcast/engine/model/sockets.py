@@ -4,8 +4,6 @@ Binding and delivery follow udp(7) and ip(7). A multicast socket receives traffi
 were joined on that socket. Forwarding between hosts is out of scope.
 """
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ event is skipped, and each event that could affect a cluster first resumes its n
 a link delays datagrams or drops them at random, or while a host is paused.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 

@@ -6,8 +6,6 @@ it receives a BPDU from the root. A port that listens or learns already sends th
 port that learns also snoops the messages that it receives (br_handle_frame_finish).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import IntEnum
 from functools import partial

@@ -6,8 +6,6 @@ relays them. PIM packets are forwarded like other multicast data. They are also 
 the switch learns router ports from PIM.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import partial

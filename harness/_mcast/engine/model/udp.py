@@ -5,8 +5,6 @@ has random impairments, each datagram is simulated individually. If a host has a
 checked against its rules, even if the host sends it to its own address.
 """
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterator
 from dataclasses import dataclass

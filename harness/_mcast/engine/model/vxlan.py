@@ -6,8 +6,6 @@ Membership messages and individually simulated datagrams cross the underlay in o
 control and impairments treat like any other datagram.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address

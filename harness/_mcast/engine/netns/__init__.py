@@ -4,8 +4,6 @@ A lab creates no named objects on the host. All resources are held by the file d
 process, so the kernel removes them when that process exits for any reason.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from _mcast.analysis.observations.model import Remark

@@ -4,8 +4,6 @@ Convergence is determined from observed state. Scenario time 0 is when every por
 query has been sent, and every switch has learned its members (see ``InitialJoins``).
 """
 
-from __future__ import annotations
-
 import math
 import os
 import time

@@ -1,7 +1,5 @@
 """Record the kernel state of the hosts whose state the plan does not know."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 

@@ -9,8 +9,6 @@ The daemons' logs go to standard output. The script adds the quorum state that v
 messages that the application receives, in omping's output format.
 """
 
-from __future__ import annotations
-
 import ctypes
 import json
 import math

@@ -4,8 +4,6 @@ It takes the same arguments as ``corosync_node``, and prints the same lines exce
 connects again whenever corosync restarts.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select

@@ -4,8 +4,6 @@ Each command is a JSON object on one line of standard input: ``{"files": {PATH: 
 or ``{"reload": true}``.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -5,8 +5,6 @@ state of the lab's network. It reaches the lab through an abstract socket, which
 namespaces of the nodes.
 """
 
-from __future__ import annotations
-
 import socket
 import sys
 import time

@@ -1,7 +1,5 @@
 """The interface between a corosync node and the software that fences it."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable

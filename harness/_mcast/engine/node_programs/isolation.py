@@ -1,7 +1,5 @@
 """Move a node's daemons into its sandbox, and give Pacemaker private devices and processes."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import shlex

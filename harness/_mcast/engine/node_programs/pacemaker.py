@@ -1,7 +1,5 @@
 """Run the installed Pacemaker, and optionally SBD, on a node whose corosync is running."""
 
-from __future__ import annotations
-
 import math
 import os
 import re

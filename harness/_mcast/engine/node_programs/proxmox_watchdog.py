@@ -4,8 +4,6 @@ It drives the state machine in ``net/protocols/ha_manager`` with the node's coro
 until the machine's watchdog has expired.
 """
 
-from __future__ import annotations
-
 import fcntl
 import math
 import os

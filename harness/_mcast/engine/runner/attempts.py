@@ -1,7 +1,5 @@
 """Link the run folders of a retried run, so that reports count the run only once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Backend registry. Backends are imported on first use, so that inspecting a plan stays cheap."""
 
-from __future__ import annotations
-
 import gc
 import re
 from collections.abc import Callable, Iterable

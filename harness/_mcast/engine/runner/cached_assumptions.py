@@ -3,8 +3,6 @@
 A cached result may be read from another working directory, so it must not contain paths.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 

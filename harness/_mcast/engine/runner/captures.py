@@ -1,7 +1,5 @@
 """Parse and resolve the switch ports whose traffic a run captures."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.errors import ArgumentError

@@ -4,8 +4,6 @@ Some differences have no assumption. Without root, every user of an image has th
 shared folders, and set-user-ID bits and supplementary groups have no effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import product

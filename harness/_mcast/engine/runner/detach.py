@@ -1,7 +1,5 @@
 """Detach the process of a persistent lab from its parent."""
 
-from __future__ import annotations
-
 import signal
 
 from _mcast.net.sockets.system_calls import set_parent_death_signal

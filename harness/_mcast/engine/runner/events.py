@@ -4,8 +4,6 @@ Every event identifies its run by the ``key`` that was chosen on submission. ``a
 scenario seconds, and ``real_s`` is in wall-clock seconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

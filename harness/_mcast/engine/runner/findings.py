@@ -1,7 +1,5 @@
 """The result of reviewing a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum

@@ -7,8 +7,6 @@ same scenario file. A run of a different scenario file with the same file name a
 Only its owner can enter a run folder, because it contains the output of programs and captured traffic.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -3,8 +3,6 @@
 The results become records, so that the evaluation stays pure and a stored run has the same explanation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Prepare the images of a plan before its lab starts, and check that they contain the plan's programs."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Decide whether a lab is left running after its run, and reserve a name for the lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from _mcast.errors import ExitCode, HarnessError
@@ -27,7 +25,7 @@ def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLab
     try:
         scenario = LiveScenario(variant=load(plan.file).variant(plan.variant), at_rest=False)
         now = scenario.plan()
-    except (HarnessError, KeyError):
+    except HarnessError, KeyError:
         return None
     if (now.hosts, now.switches, now.links) != (plan.hosts, plan.switches, plan.links):
         return None

@@ -3,8 +3,6 @@
 ``mcast doctor`` tries all of them. The report of a failure names those that its programs may have needed.
 """
 
-from __future__ import annotations
-
 import platform
 import socket
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ The error message points to the unsupported duration or, failing that, to the ``
 uses the file as written, and a variant's own lines take precedence over the lines of the base scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.errors import Problem, ScenarioError

@@ -4,8 +4,6 @@ Labs are mostly idle, so a host can run many more labs than it has cores, as lon
 other.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

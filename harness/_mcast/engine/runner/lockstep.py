@@ -1,7 +1,5 @@
 """Start a lab that a test controls step by step, in a child process or in a kernel with virtual time."""
 
-from __future__ import annotations
-
 import pickle
 import select
 import socket
@@ -74,7 +72,7 @@ class _ChildConnection:
             records, outcome = _receive(self._socket)
         except TimeoutError:
             raise LabError(f"the lab did not respond within {timeout_s:.0f} s") from None
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             raise LabError(f"the lab process exited unexpectedly\n{_tail(self._log)}".strip()) from None
         for record in records:
             self._emit(record)

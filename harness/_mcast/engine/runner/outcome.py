@@ -4,8 +4,6 @@ Outcomes are sent through a pipe from the lab process, so all of their contents 
 does not run, print or evaluate anything.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace

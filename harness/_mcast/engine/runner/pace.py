@@ -5,8 +5,6 @@ The host's utilisation would mislead, because /proc/stat in a container describe
 a busy host still schedules mostly idle labs promptly.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Container, Iterable
 

@@ -1,7 +1,5 @@
 """Relative paths that also work on Windows, where no relative path leads to another drive."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Persistent labs, either built for interactive use or left running after a run."""
 
-from __future__ import annotations
-
 import os
 import select
 import time

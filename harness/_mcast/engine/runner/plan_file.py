@@ -5,8 +5,6 @@ from ``to_keys``, and a tuple as a list. Only classes that a Plan can contain ar
 instantiate any other class.
 """
 
-from __future__ import annotations
-
 import json
 import typing
 from collections.abc import Iterator
@@ -67,7 +65,7 @@ def origin(path: Path) -> str:
             head = file.read(_MAX_ORIGIN_LENGTH)
         before, found, rest = head.partition(f'{{"{_ORIGIN}": ')
         return str(json.JSONDecoder().raw_decode(rest)[0]) if found and not before else ""
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
 
 

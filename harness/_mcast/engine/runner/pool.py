@@ -6,8 +6,6 @@ labs start first. Large labs run alone, after all other labs. If host load inval
 the run.
 """
 
-from __future__ import annotations
-
 import selectors
 import time
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ This module serves callers that need an immediate result: ``mcast predict``, wha
 and comparisons. The records stay in memory, and are identical to the records that a run folder would contain.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Pre-run checks for scenarios that contain user programs."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Prepare runs that send their traffic through a real switch."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path

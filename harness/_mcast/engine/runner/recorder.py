@@ -5,8 +5,6 @@ scenario, from a lab that is left running or from teardown, are discarded becaus
 evaluated. This module builds no labs, contains no verdict logic and prints nothing.
 """
 
-from __future__ import annotations
-
 import platform
 import time
 from collections import Counter

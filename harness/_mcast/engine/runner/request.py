@@ -1,7 +1,5 @@
 """The parameters of a run, shared by the code that executes, schedules and retries runs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path

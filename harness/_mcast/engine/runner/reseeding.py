@@ -5,8 +5,6 @@ snooping table of the next switch until the next query. A difference that disapp
 therefore ignored. Verdicts must not depend on randomness, so a differing verdict is reported immediately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

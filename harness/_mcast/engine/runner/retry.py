@@ -20,8 +20,6 @@ A stall is different from load, because it strikes at random and is more likely 
 run is therefore first repeated unchanged, and has more retries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ and a corosync.conf can contain the cluster's key. The copy keeps only the value
 ring, so it still loads and produces the same plan.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

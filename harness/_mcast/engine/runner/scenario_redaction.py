@@ -1,7 +1,5 @@
 """Remove the secrets from the cluster configurations, programs and host files that a scenario embeds."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

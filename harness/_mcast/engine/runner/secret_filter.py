@@ -1,7 +1,5 @@
 """Hide the secrets of the programs' environment in the records and the plan that a run folder stores."""
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import replace

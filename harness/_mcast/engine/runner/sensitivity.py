@@ -1,7 +1,5 @@
 """The effect of unverified vendor defaults on a verdict, and its storage in a run folder."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from contextlib import suppress
@@ -138,6 +136,6 @@ def with_stored_sensitivity(outcome: Outcome, folder: Path) -> Outcome:
             remarks=tuple(map(str, data["remarks"])),
             statuses=tuple(data["statuses"]),
         )
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return outcome
     return found.apply(outcome)

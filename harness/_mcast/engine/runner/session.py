@@ -5,8 +5,6 @@ and records and evaluates the run. ``execute_run`` may be called in a dedicated 
 may move its process into namespaces. This module contains no verdict logic and prints nothing.
 """
 
-from __future__ import annotations
-
 import shutil
 import time
 from collections.abc import Callable, Sequence

@@ -5,8 +5,6 @@ The log files of programs are stored as ``logs/<host>/<path>``. No file stays op
 number of commands.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Callable
 from dataclasses import replace

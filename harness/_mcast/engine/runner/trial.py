@@ -4,8 +4,6 @@ No list of checks covers every reason why a lab cannot start. The kernel of a tr
 booted for the next lab, so the trial costs little.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from contextlib import closing

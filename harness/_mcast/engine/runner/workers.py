@@ -8,8 +8,6 @@ The child has its own process group, so Ctrl-C in a terminal reaches only the pa
 Events come back over a pipe as length-prefixed pickles. The other end of the pipe is always our own fork.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import gc
 import io
@@ -299,5 +297,5 @@ def _send(writer: int, event: Event, plan: Plan) -> None:
     try:
         while data:
             data = data[os.write(writer, data) :]
-    except (BlockingIOError, BrokenPipeError):
+    except BlockingIOError, BrokenPipeError:
         pass  # writes below PIPE_BUF are atomic, so the next message stays intact

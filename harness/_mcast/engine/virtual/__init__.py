@@ -5,8 +5,6 @@ advances while all processes are idle. A scenario therefore runs with unscaled t
 allows, and no event is ever late. ``GuestKernel`` starts the kernels, whose init process runs the labs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace

@@ -4,8 +4,6 @@ The kernel joins its arguments into one string of limited length, and splits tha
 paths are therefore in the script, which the kernel finds in its working directory.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import sys

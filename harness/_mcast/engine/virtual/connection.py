@@ -1,7 +1,5 @@
 """The connection from a test to a lab in virtual time. The guest kernel runs only during a request."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from pathlib import Path
 

@@ -5,8 +5,6 @@ By default, the host schedules them on different CPUs, and waking an idle CPU ta
 itself.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Mount the device file systems that labs and user programs expect in a guest kernel."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager

@@ -1,7 +1,5 @@
 """Show a lab's images with their owners and file capabilities, once for all nodes of a guest kernel."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from contextlib import chdir

@@ -5,8 +5,6 @@ The process mounts the file systems that labs need and runs the labs in sequence
 the permissions of the user who started the kernel.
 """
 
-from __future__ import annotations
-
 import fcntl
 import gc
 import os

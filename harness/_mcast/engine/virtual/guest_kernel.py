@@ -8,8 +8,6 @@ process kills when the parent exits for any reason.
 This module imports little, so that a kernel can boot while the rest of the harness is imported.
 """
 
-from __future__ import annotations
-
 import atexit
 import fcntl
 import os

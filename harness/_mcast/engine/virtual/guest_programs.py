@@ -1,7 +1,5 @@
 """Prepare a lab's process in a guest kernel for running user programs."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The guest kernels that wait for the lab of a Python test. This module imports little."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress

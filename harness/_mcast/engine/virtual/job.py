@@ -1,7 +1,5 @@
 """Exchange jobs and results between the host and a UML kernel through files in shared folders."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import shutil

@@ -6,8 +6,6 @@ reads the clock nor yields to other processes, so it takes no virtual time. The 
 soon as it has seen a reply.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Choose the memory limit of a User Mode Linux kernel, and report that a lab has reached it."""
 
-from __future__ import annotations
-
 import os
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ with ``python -m`` and the path of a folder that contains the lab request, which
 runs in real time and exits with the lab.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import pickle

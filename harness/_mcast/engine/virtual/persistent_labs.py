@@ -5,8 +5,6 @@ and forwards each connection over a serial line into the guest kernel. When the 
 the guest kernel exit too.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import socket

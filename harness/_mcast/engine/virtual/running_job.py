@@ -1,12 +1,9 @@
 """Submit labs to guest kernels, one at a time, and collect their records."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeVar
 
 from _mcast.analysis.observations.record import Reader
 from _mcast.errors import HostError, LabError, WriteError
@@ -17,7 +14,6 @@ from .job import Job
 from .memory import OutOfMemoryError
 from .watchdog import Watchdog
 
-_Result = TypeVar("_Result")
 _FIRST_POLL_INTERVAL_S = 0.0005
 _LONG_POLL_INTERVAL_S = 0.2
 _POLL_FRACTION = 0.02
@@ -40,7 +36,7 @@ class RunningJob:
         self._watchdog = watchdog
         self._reader = Reader(job.records)
 
-    def wait(self, poll: Callable[[], _Result | None]) -> _Result | None:
+    def wait[Result](self, poll: Callable[[], Result | None]) -> Result | None:
         """Run the kernel and emit the lab's records until ``poll`` returns a result, or until the lab ends.
 
         Return None if the lab has ended. Re-raises the lab's error, and raises LabError if the kernel fails.
@@ -122,6 +118,6 @@ def _run_in(machine: GuestKernel, plan: Plan, options: Options, emit: Emit) -> N
     """
     try:
         submit(machine, plan, options, emit).wait(lambda: None)
-    except (KeyboardInterrupt, OutOfMemoryError):
+    except KeyboardInterrupt, OutOfMemoryError:
         machine.abandon()
         raise

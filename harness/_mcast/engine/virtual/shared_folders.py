@@ -1,7 +1,5 @@
 """Synchronise a guest kernel's view of the shared folders whenever a test and its lab change turns."""
 
-from __future__ import annotations
-
 import errno
 import os
 from collections.abc import Iterable

@@ -6,8 +6,6 @@ running process. Every guest process is also a host process, so the host finds t
 the process by reading the environment on the stack of the busiest process.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

@@ -1,7 +1,5 @@
 """Cluster expectations: ring membership, quorum, delivery pauses and fencing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.config.cluster import Transport

@@ -1,7 +1,5 @@
 """Expectations that connections work or fail."""
 
-from __future__ import annotations
-
 from _mcast.scenario.sections.connections import Connects
 from ..resolve.names import Loc
 from ..types.connections import PlanConnections

@@ -1,7 +1,5 @@
 """Discovery expectations: which nodes find each other, and how quickly."""
 
-from __future__ import annotations
-
 from _mcast.scenario.sections.expectations import Found
 from ..resolve.names import Loc
 from ..types.model import ExpectFound, Origin

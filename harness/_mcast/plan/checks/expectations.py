@@ -5,11 +5,9 @@ every expectation can be evaluated. An expectation that cannot be evaluated, suc
 or contains no datagram, is a validation error. This prevents expectations from passing vacuously.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import TypeVar, assert_never
+from typing import assert_never
 
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.sections.connections import Connects
@@ -84,7 +82,6 @@ _AboutDevices = (
     | NeverPrints
     | Exits
 )
-_Reader = TypeVar("_Reader", bound=Reader)
 
 
 class Expectations:
@@ -229,7 +226,7 @@ class Expectations:
         streams: Streams,
         duration_s: float,
     ) -> Expectation | None:
-        def reader(kind: type[_Reader]) -> _Reader:
+        def reader[ReaderT: Reader](kind: type[ReaderT]) -> ReaderT:
             return kind(
                 names=self._names,
                 network=self._network,

@@ -1,7 +1,5 @@
 """Resolve the expectations about the user's programs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.scenario.loader import LoadedVariant

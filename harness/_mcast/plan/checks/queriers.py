@@ -1,7 +1,5 @@
 """Querier expectations: the querier that a router has elected, and the queries that a host receives."""
 
-from __future__ import annotations
-
 from ipaddress import ip_address
 
 from _mcast.net.protocols.dialect import Dialect

@@ -1,7 +1,5 @@
 """The base class for the classes that resolve a scenario's expectations against the partially built plan."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from ..resolve.names import ErrorCollector, Names

@@ -3,8 +3,6 @@
 Each expectation specifies the reporting hosts, their peers and the bounds on the statistics.
 """
 
-from __future__ import annotations
-
 import math
 
 from _mcast.scenario.sections.expectations import Bounds, Loss, Reports

@@ -1,7 +1,5 @@
 """Expectations on switch state: group members, router ports and queriers."""
 
-from __future__ import annotations
-
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.sections.expectations import SwitchState

@@ -1,7 +1,5 @@
 """Collect the assumptions and warnings of all states of a network."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ pass-through device, with one link for each of its switch ports. An active-backu
 device, and gets additional links.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 

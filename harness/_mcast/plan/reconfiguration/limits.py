@@ -1,7 +1,5 @@
 """Reject the changes that a ``configure`` step cannot make. All functions raise ScenarioError."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 
 from _mcast.errors import Problem, ScenarioError

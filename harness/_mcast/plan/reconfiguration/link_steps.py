@@ -3,8 +3,6 @@
 A link forwards only if it is configured, plugged in and powered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Plan the network before and after each ``configure`` step, with the same devices and numbers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

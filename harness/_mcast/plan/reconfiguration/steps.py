@@ -1,7 +1,5 @@
 """Compile each ``configure`` step into the changes that lead from one state of the network to the next."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

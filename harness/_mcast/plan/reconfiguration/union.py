@@ -4,8 +4,6 @@ The links that a state lacks are down. Timeline steps are resolved in the state 
 ``NetworkUnion.planned_ends`` translates their link ends to those of the union.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 

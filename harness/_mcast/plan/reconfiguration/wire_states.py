@@ -1,7 +1,5 @@
 """Remember what timeline steps have done to the physical links, so that it outlasts ``configure`` steps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 

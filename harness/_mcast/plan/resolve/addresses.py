@@ -7,8 +7,6 @@ smaller subnet, router and switch addresses count down from the end of the subne
 All MAC addresses are locally administered, which IEEE 802 indicates by the second bit of the first byte.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from hashlib import sha256
 from ipaddress import IPv4Address, IPv4Network

@@ -5,8 +5,6 @@ does (RFC 4291 appendix A): node 12 is fe80::ff:fe00:126b, and switch 3 is fe80:
 only a link-local address.
 """
 
-from __future__ import annotations
-
 from ipaddress import IPv6Address, IPv6Network
 
 from .addresses import mac_bytes

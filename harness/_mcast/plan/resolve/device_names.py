@@ -1,7 +1,5 @@
 """Generated names for the VLANs, interfaces and bonds in a plan."""
 
-from __future__ import annotations
-
 from _mcast.scenario.values import split_vlan
 
 

@@ -4,8 +4,6 @@ A node definition named ``n`` with a count of 3 creates n1, n2 and n3. In a list
 refers to all three nodes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

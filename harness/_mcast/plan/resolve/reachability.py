@@ -4,13 +4,8 @@ This is the only graph search that the planner implements itself. The search run
 importing networkx takes longer than predicting a small network. This module is pure.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Mapping
-from typing import TypeVar
-
-_Vertex = TypeVar("_Vertex", bound=Hashable)
 
 
 def adjacency_lists(links: Iterable[tuple[str, str]]) -> dict[str, list[str]]:
@@ -22,9 +17,9 @@ def adjacency_lists(links: Iterable[tuple[str, str]]) -> dict[str, list[str]]:
     return neighbours
 
 
-def breadth_first_search(
-    start: _Vertex, neighbours: Callable[[_Vertex], Iterable[_Vertex]]
-) -> Mapping[_Vertex, _Vertex]:
+def breadth_first_search[Vertex: Hashable](
+    start: Vertex, neighbours: Callable[[Vertex], Iterable[Vertex]]
+) -> Mapping[Vertex, Vertex]:
     """Map every vertex reachable from ``start`` to its predecessor on a shortest path, nearest first.
 
     Ties are broken by the order of ``neighbours``. ``start`` is its own predecessor.

@@ -1,7 +1,5 @@
 """Reject a network that is too large before its groups of devices are expanded, which would take minutes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from ipaddress import IPv4Interface, IPv4Network

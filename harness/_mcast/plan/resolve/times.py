@@ -3,8 +3,6 @@
 A time may be specified relative to a named timeline step.
 """
 
-from __future__ import annotations
-
 from _mcast.scenario.fields import Moment
 from _mcast.scenario.sections.timeline import Step
 from _mcast.scenario.source.duration import text as seconds

@@ -4,8 +4,6 @@ Keys have the same names as the dataclass fields. A per-protocol field is split 
 key, each of which is null if that protocol has no value.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import fields
 from functools import cache

@@ -3,8 +3,6 @@
 File names appear without their directories, so all three forms are the same on every host.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterator

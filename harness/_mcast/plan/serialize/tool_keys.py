@@ -4,8 +4,6 @@ Every tool is written with the same base set of keys, including keys for setting
 support.
 """
 
-from __future__ import annotations
-
 from dataclasses import fields
 from typing import Any
 

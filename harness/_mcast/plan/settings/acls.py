@@ -5,8 +5,6 @@ originates. An SVI ACL filters only traffic to and from the switch itself. In th
 IGMP traffic of the switch's querier.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network

@@ -5,8 +5,6 @@ profile, except for querier timers that are derived from timers set in the file 
 Routers have no profile, so their queriers default to RFC 9776 section 8.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from enum import Enum

@@ -1,7 +1,5 @@
 """Read the files of a node that boots systemd, and find the settings that a lab cannot apply."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterable, Mapping
 from contextlib import suppress

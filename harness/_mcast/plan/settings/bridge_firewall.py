@@ -6,8 +6,6 @@ egress port, unless ``bridge-nf-filter-vlan-tagged`` is set. Packets to and from
 as forwarded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from ipaddress import IPv4Network, IPv6Network
 from itertools import product

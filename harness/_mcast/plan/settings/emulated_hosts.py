@@ -3,8 +3,6 @@
 An emulated host is a state machine that sends membership reports in place of a node's kernel.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.net.protocols.dialect import Dialect

@@ -7,8 +7,6 @@ rules, run a program (``--modprobe``) or read another file are rejected. The rul
 the tool in the lab.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterable, Iterator

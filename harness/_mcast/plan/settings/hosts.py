@@ -6,8 +6,6 @@ module decides whether a switch must learn, may learn or can never learn each me
 no side effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from enum import Enum
 from typing import assert_never

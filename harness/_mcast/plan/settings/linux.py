@@ -1,7 +1,5 @@
 """Validate the native commands and the files that a scenario specifies for a host."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ shares its settings between the protocols, except for the version and address of
 sends no MLD queries unless it has a link-local address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The checks apply to both native and emulated Open vSwitch, and are based on ovs-
 lib/mcast-snooping.h.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.scenario.sections.switches import MldSettings, SwitchSettings, UnregisteredRule

@@ -4,8 +4,6 @@ On real switches, a frame stays in the secondary VLAN of its ingress port while 
 plan carry no VLAN tags, so the filters identify the frames of a secondary VLAN by their sender instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from _mcast.scenario.profiles import DataPlane

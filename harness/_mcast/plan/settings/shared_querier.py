@@ -5,8 +5,6 @@ instead uses separate settings for each VLAN. The per-VLAN settings start at the
 of the bridge-wide values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Resolve ``move_address`` steps, and track which node has each address."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.net.wire.membership import Address

@@ -5,8 +5,6 @@ defaults of ``arp_missed_max`` and ``arp_all_targets``. All monitors run togethe
 bond are a sign of life for the others. This module uses no I/O or clock.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,6 @@
 memberships ``resend_igmp`` times, immediately and then every 200 ms. This module uses no I/O or clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product

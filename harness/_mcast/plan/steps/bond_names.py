@@ -4,8 +4,6 @@ A member link is ``n1:eno2`` or ``n1.eno2``. The name of a node stands for all m
 name of a port-channel for its members on that switch. A second name narrows the selection.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from itertools import product
 

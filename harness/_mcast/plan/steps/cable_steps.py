@@ -1,7 +1,5 @@
 """Timeline steps that change link state and link impairments."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import permutations
@@ -458,7 +456,9 @@ class LinkSteps:
     def _matching(self, written: tuple[str, ...]) -> list[Cable]:
         """Return the links that have the named ends, each with the end of the first name first."""
         names = tuple(map(self._planned_name, written))
-        return [lane for lane in self._oriented() if all(map(_is_end, names, self._own_ports(lane)))]
+        return [
+            lane for lane in self._oriented() if all(map(_is_end, names, self._own_ports(lane), strict=False))
+        ]
 
     def _own_ports(self, lane: Cable) -> Cable:
         """Return a link with the own names of its ports in place of their additional names."""

@@ -1,7 +1,5 @@
 """The change that a timeline step makes to the network, before the time of that step has been resolved."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.net.protocols.dialect import Dialect

@@ -1,7 +1,5 @@
 """Timeline steps that control a node's cluster software or replace the files that it reads."""
 
-from __future__ import annotations
-
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.devices import HostFiles, PlanHost
 from ..types.implementations import Made

@@ -1,7 +1,5 @@
 """Resolve ``forge`` timeline steps, which inject crafted packets, to complete packets and send times."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 

@@ -4,8 +4,6 @@ Only faults that drop every frame count. Snooping, filters and partitions are ig
 for ARP, and is an upper bound for multicast.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 

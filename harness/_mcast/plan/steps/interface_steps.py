@@ -4,8 +4,6 @@ An interface that is down also loses its carrier, so ordinary link actions follo
 spanning tree therefore react as they do to any other loss of carrier.
 """
 
-from __future__ import annotations
-
 from _mcast.scenario.sections.timeline import Step
 from ..resolve.device_names import interface_name
 from ..resolve.names import ErrorCollector, Loc, Names

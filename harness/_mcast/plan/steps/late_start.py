@@ -6,8 +6,6 @@ planned as a separate stream that begins at the start time. Like the hosts that 
 late host is ready when it starts: the switches have already learned its groups.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

@@ -5,8 +5,6 @@ connected to two switches (MLAG) and the first switch is powered off, its logica
 up. The first switch then forwards the bond's traffic on behalf of its peer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from ..resolve.device_names import chassis_of, owner_of

@@ -5,8 +5,6 @@ each round, so the limit bounds both the frame rate and the number of frames in 
 cannot saturate the links to the hosts, so the loss on those links is planned instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from _mcast.assumptions import AssumptionCode

@@ -4,8 +4,6 @@ The rules are those of bond_miimon_inspect and bond_find_best_slave in Linux 6.1
 unknown, so it is assumed to notice each change a whole interval later. This module uses no I/O or clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

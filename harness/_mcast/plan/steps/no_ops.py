@@ -1,7 +1,5 @@
 """Detect timeline steps that have no effect because a querier or link is already in the requested state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cached_property
 

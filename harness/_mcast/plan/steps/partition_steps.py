@@ -3,8 +3,6 @@
 Each action carries all partitions that are active after it, so backends do not need to keep any history.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.scenario.sections.partitions import PartitionSides

@@ -4,8 +4,6 @@ An MLAG port-channel is simulated on one peer. Frames on a member of the other p
 link, which matters once that link is faulty and a member link is faulty too.
 """
 
-from __future__ import annotations
-
 from _mcast.assumptions import AssumptionCode
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc

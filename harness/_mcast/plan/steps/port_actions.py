@@ -1,7 +1,5 @@
 """Insert the actions of the ports that block after link-up into a timeline."""
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections import defaultdict

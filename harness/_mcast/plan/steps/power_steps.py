@@ -4,8 +4,6 @@ Each step becomes an action that marks the event, followed by ordinary actions o
 and the spanning tree therefore react as they do to any other loss of carrier.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import AssumptionCode

@@ -1,7 +1,5 @@
 """Remember the settings of ``set`` and querier steps, so that they outlast ``configure`` steps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

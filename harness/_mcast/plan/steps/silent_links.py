@@ -3,8 +3,6 @@
 BPDUs are neither IP packets nor unicast frames, so only an impairment of all frames affects them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from _mcast.assumptions import AssumptionCode

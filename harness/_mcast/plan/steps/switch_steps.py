@@ -4,8 +4,6 @@ A switch's settings accumulate in chronological order, so each change carries th
 applies from then on.
 """
 
-from __future__ import annotations
-
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.configure import Configure

@@ -1,7 +1,5 @@
 """Resolve timeline steps to actions on devices, ports and streams, in chronological order."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 from dataclasses import replace

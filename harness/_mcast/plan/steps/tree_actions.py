@@ -1,7 +1,5 @@
 """Generates the timeline actions by which the spanning tree responds to links going down and coming up."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Timeline steps that switch a Linux bridge between shared and per-VLAN snooping state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, MutableMapping
 
 from _mcast.net.protocols.dialect import Dialect

@@ -9,8 +9,6 @@ A balance-rr bond uses its links in turn instead, but sends all IGMP on one link
 replaces (bond_xmit_roundrobin_slave_get). This module uses no I/O or clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -6,8 +6,6 @@ flood traffic to those links, and the node discards that traffic. The functions 
 effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address

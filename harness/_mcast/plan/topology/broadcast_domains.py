@@ -5,8 +5,6 @@ The search starts at the hosts and follows each VLAN from port to port. A VLAN t
 visited, so the cost does not depend on the number of VLANs that a trunk allows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product

@@ -1,7 +1,5 @@
 """Resolve the links in a scenario file and assign port numbers to their ends."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

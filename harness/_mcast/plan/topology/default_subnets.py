@@ -4,8 +4,6 @@ The first network keeps ``network.subnet``, and the others take the following su
 keeps its position, so the node 10.77.0.3 becomes 10.78.0.3. Specified addresses never change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network

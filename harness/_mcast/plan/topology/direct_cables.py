@@ -5,8 +5,6 @@ that device, and the two links gain and lose their carriers together. A step tha
 applies to the link of the first end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ the interface with the default route, which programs use unless they specify ano
 ``n1.eth1``. ``next_hops.Routes`` selects the interface for each destination. This module is pure.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.scenario.sections.network import Network, Nodes

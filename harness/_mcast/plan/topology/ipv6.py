@@ -4,8 +4,6 @@ A scenario uses IPv6 if a stream is sent to an IPv6 group, or if it has any IPv6
 scenarios are planned without IPv6.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv6Address

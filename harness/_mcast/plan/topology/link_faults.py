@@ -1,7 +1,5 @@
 """List the port and VLAN settings that disconnect hosts or links, so that a test result can be explained."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import AssumptionCode

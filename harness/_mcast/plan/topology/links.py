@@ -4,8 +4,6 @@ The state of a link end is the list of impairments applied to its outgoing frame
 complete state of the link ends that it changes, so backends do not need to keep any history.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -4,8 +4,6 @@ The planner derives the VLANs and the LACP result of all other links from the se
 with ``linux`` commands has no such settings, so its switch port becomes a ``LivePort``.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Find the links that close loops in a network without a spanning tree."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ..types.devices import PlanLink

@@ -1,7 +1,5 @@
 """Plan the switches that run their own spanning tree protocol in a lab, and reject those that cannot."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.scenario.profiles import DataPlane

@@ -3,8 +3,6 @@
 Devices with errors are omitted so that the others can still be validated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING

@@ -5,8 +5,6 @@ behind a router resolves to that router's MAC address, as with proxy ARP (RFC 10
 gateway settings. ``static_routes`` derives the gateways for a user's programs. This module is pure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network

@@ -1,7 +1,5 @@
 """A device of a scenario after its number and addresses have been assigned."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 

@@ -1,7 +1,5 @@
 """Assign a number, MAC address and IP address to every device, before links are resolved."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network

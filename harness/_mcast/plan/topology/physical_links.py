@@ -3,8 +3,6 @@
 Each port is either named in the scenario file or created implicitly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 

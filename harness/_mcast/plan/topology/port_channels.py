@@ -5,8 +5,6 @@ LACPDUs. Without an LACP partner, a switch keeps all member links out of service
 one member link.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Resolve the ``stp`` and ``portfast`` settings to port delays and spanning tree timers."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The model is used for networks that have named ports, VLAN tags or VLAN states. 
 VLAN in the scenario file is a broadcast domain, and ``ports.assign_ports`` connects those domains directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Resolve port references, which name either the port (p3) or the neighbour connected to it (n1, sw2)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping
 from functools import cache

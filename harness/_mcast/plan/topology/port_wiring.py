@@ -4,8 +4,6 @@ A named port is numbered by its position in the switch's ``ports`` section, so i
 variant. Unnamed ports are numbered after the named ports.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Sequence
 from dataclasses import replace

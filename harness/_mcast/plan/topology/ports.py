@@ -3,8 +3,6 @@
 The ports of each switch are numbered in file order: first nodes, then routers, then links to other switches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any

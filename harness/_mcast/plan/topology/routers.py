@@ -6,8 +6,6 @@ decrements the TTL (RFC 1812 section 5.3.1). Link-local groups are never forward
 5771 section 4, and RFC 4291 section 2.7 for IPv6). This module has no side effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

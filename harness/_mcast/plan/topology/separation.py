@@ -1,7 +1,5 @@
 """Find the port and VLAN configuration faults in a plan that prevent two hosts from exchanging frames."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from ..resolve.device_names import chassis_of, owner_of

@@ -4,8 +4,6 @@ Each state is planned separately. Without shared numbers, a new port or VLAN wou
 automatic switch addresses, which decide querier elections, would change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Interface

@@ -1,7 +1,5 @@
 """Extend the rate limit of a node's VLAN interface to the other interfaces on the same physical link."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

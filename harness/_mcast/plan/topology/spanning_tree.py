@@ -12,8 +12,6 @@ The ports of a silent link keep forwarding, and the tree opens another path when
 The silent link is then taken down unless it carries a storm, because the model needs a single path.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

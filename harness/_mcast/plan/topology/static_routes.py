@@ -5,8 +5,6 @@ gateways. Host routes and proxy ARP remain only for interfaces without a subnet 
 those of ``next_hops``, except that a host with a wrong subnet is unreachable. This module is pure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network

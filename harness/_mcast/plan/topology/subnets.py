@@ -5,8 +5,6 @@ the interfaces of one node have addresses without prefix lengths in different /2
 to be a subnet. All remaining interfaces share ``network.subnet``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network

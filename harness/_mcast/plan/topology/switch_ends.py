@@ -5,8 +5,6 @@ frame to a VLAN or drops it. If a setting drops the frame, the result is a ``Fau
 responsible configuration line.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -9,8 +9,6 @@ BPDUs take no time to travel, and the root is assumed to have sent one just befo
 can therefore differ by about one hello time. All links have the same cost. This module uses no I/O or clock.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Collection, Iterable, Sequence

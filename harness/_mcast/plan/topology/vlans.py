@@ -6,8 +6,6 @@ sw1.10 and sw1.20, whose ports keep the numbers they have on the physical switch
 names in a scenario file (sw1, sw1.20) to broadcast domains and collects errors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from ipaddress import IPv4Address
 

@@ -7,8 +7,6 @@ frames are sent by unicast. The hypervisors' membership of that group is represe
 senders, so the group is joined, learned and explained like any other group. This module is pure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

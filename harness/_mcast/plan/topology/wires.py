@@ -1,7 +1,5 @@
 """The physical links of a network, which keep their identity when ``configure`` steps change their VLANs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The timeline of a plan: timed actions on devices."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from enum import Enum

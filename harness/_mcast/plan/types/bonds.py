@@ -4,8 +4,6 @@ The plan also contains the predicted reactions of each bond as actions. The mode
 them out, whereas a kernel bond decides for itself.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 

@@ -1,7 +1,5 @@
 """The plan type for a node that boots systemd, and access to the files that the user gives it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Bulk TCP and UDP flows, which load the rate-limited links of a lab."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 The conditions can be checked only after the scenario has run.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import Enum
 from pathlib import PurePath

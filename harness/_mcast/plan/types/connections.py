@@ -1,7 +1,5 @@
 """Connections between nodes, which a lab probes at given times, and addresses that move."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.net.wire.membership import Address

@@ -1,7 +1,5 @@
 """The devices and links of a plan, with all names, numbers and addresses resolved."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Configuration faults that disconnect a host or a link from a VLAN."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 

@@ -1,7 +1,5 @@
 """The resolved expectations of a plan, against which a run is evaluated."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path

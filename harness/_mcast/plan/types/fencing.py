@@ -1,7 +1,5 @@
 """The fencing policy of a planned cluster. docs/reference/clusters.md gives the source of each timer."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import Enum
 

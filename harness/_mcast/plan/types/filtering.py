@@ -3,8 +3,6 @@
 The simulator, the lab backends and the failure explanations all use this module.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The frame filters of a switch as plain data: ACLs, port isolation and the firewall of a bridge."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 

@@ -1,7 +1,5 @@
 """The plan type for an image from which hosts run their software."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.image_sources import ImageSource

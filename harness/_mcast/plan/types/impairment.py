@@ -4,8 +4,6 @@ Times and rates are in scenario time. Sizes are IP packet sizes in bytes, except
 frames.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import Enum

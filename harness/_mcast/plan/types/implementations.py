@@ -1,7 +1,5 @@
 """The implementations of a probe tool that a lab can run."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 

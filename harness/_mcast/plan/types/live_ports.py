@@ -1,7 +1,5 @@
 """Switch ports whose VLAN tags, link aggregation and state follow the frames and carriers of a Linux host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum

@@ -1,7 +1,5 @@
 """Apply the ACL of one MLAG peer only while a bond has a member link on that peer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 

@@ -7,8 +7,6 @@ and a backend divides them by ``speed``. ``Plan.graph`` provides the network as 
 All classes that make up a plan can be imported from this module.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Find the traffic that a plan's multicast routes cover, and the router interfaces at which it arrives."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from _mcast.net.wire.membership import Address

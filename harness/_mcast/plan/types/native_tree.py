@@ -1,7 +1,5 @@
 """The switches that run their own spanning tree protocol, in a lab or in the model."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The states that the ``configure`` steps of a plan give to its network."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from .devices import End, PlanLink, PlanSwitch

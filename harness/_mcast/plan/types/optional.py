@@ -3,17 +3,14 @@
 Adding such a field does not change the serialised plans of scenarios that do not use the field.
 """
 
-from __future__ import annotations
-
 from dataclasses import field, fields
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
-_Value = TypeVar("_Value")
 _OPTIONAL = "optional"
 
 
-def optional(default: _Value) -> _Value:
+def optional[Value](default: Value) -> Value:
     """Declare a dataclass field that is left out of JSON while it has its default value."""
     return field(default=default, metadata={_OPTIONAL: True})
 

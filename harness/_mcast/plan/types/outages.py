@@ -1,7 +1,5 @@
 """The periods in which hosts are switched off or paused, or stop their cluster software."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The VXLANs of a plan, with their hypervisors and underlay switches. See ``plan_vxlans``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A partition drops packets on the switch port of each receiving host. It therefor
 does not depend on the state of a host.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property

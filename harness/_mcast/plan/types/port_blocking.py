@@ -6,8 +6,6 @@ through ``PortBlocker``, and ``ResetTracker`` passes them through it again toget
 The time in which a bond negotiates LACP after link-up is planned in the same way.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Plan types for user programs and for the timeline operations that control them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A reset has the same actions as a ``crash`` step, and the following boot has tho
 uses ``ResetTracker`` as the events occur, and the evaluation replays the recorded events through it.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Multicast forwarding between the router interfaces of a plan. ``plan_routes`` resolves the routes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum

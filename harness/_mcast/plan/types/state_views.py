@@ -1,7 +1,5 @@
 """Derive the view of one network state from a plan that has ``configure`` steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The traffic of a plan: streams with their senders, receivers and timing."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from enum import Enum

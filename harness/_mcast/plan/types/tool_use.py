@@ -3,18 +3,14 @@
 The context holds the tool's entry in the scenario file and the resolved fields that all tools have in common.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import Generic, TypedDict, TypeVar
+from typing import TypedDict
 
 from _mcast.scenario.sections.timeline import Step
 from _mcast.scenario.sections.tools import ToolUse
 from ..resolve.names import ErrorCollector, Loc, Names
 from .devices import PlanHost
 from .implementations import Made
-
-Written = TypeVar("Written", bound=ToolUse)
 
 
 class Common(TypedDict):
@@ -29,7 +25,7 @@ class Common(TypedDict):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Use(Generic[Written]):
+class Use[Written: ToolUse]:
     """A probe tool's entry in a scenario file, with helpers that resolve names and collect errors."""
 
     written: Written

@@ -3,8 +3,6 @@
 Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the subclasses.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Self

@@ -1,7 +1,5 @@
 """Validate the steps and tools of the nodes that boot systemd."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from _mcast.scenario.model import Scenario

@@ -1,7 +1,5 @@
 """Find the rate of the path between two hosts, as the timeline changes link states and impairments."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Plan the bulk flows of a scenario: their ports, their rates, and the factors by which a lab scales them."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from itertools import count

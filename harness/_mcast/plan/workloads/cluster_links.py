@@ -1,7 +1,5 @@
 """Match the node list and links of a cluster configuration to the hosts and interfaces of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,16 +1,14 @@
 """Base class for cluster tools, whose nodes all run the same program but may start at different times."""
 
-from __future__ import annotations
-
 from abc import ABC
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from _mcast.scenario.source.duration import text as seconds
 from ..types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from ..types.tool_use import Use, Written
+    from ..types.tool_use import Use
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,9 +35,7 @@ class PlanClusterNodes(PlanTool, ABC):
         return dict(self.starts).get(host, self.start_s)
 
 
-def starts(
-    use: Use[Written], written: dict[str, float], hosts: tuple[str, ...]
-) -> tuple[tuple[str, float], ...]:
+def starts(use: Use[Any], written: dict[str, float], hosts: tuple[str, ...]) -> tuple[tuple[str, float], ...]:
     """Return the start times of the cluster nodes that do not start with the rest of the cluster.
 
     Report an error for a node that is not in ``hosts`` or that starts before the rest of the cluster. On a

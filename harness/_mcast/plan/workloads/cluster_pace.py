@@ -1,7 +1,5 @@
 """Estimate the load of a plan's built-in cluster nodes, and the highest speed that a lab can sustain."""
 
-from __future__ import annotations
-
 import math
 
 from _mcast.config.cluster import Transport

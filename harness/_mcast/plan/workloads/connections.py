@@ -1,7 +1,5 @@
 """Plan the ``connections`` entries of a scenario, with the times at which they are probed."""
 
-from __future__ import annotations
-
 import math
 
 from _mcast.scenario.fields import Moment

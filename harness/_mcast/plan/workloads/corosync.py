@@ -3,8 +3,6 @@
 The nodes form a Totem ring, and an application sends messages to all nodes in the ring.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The settings of a planned corosync cluster, which a node can override."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.config.cluster import KnetLink, KnetSettings, QuorumOptions, Times, Transport

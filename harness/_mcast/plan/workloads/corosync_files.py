@@ -4,8 +4,6 @@ The installed corosync reads such a file unchanged, even if the file is invalid 
 other nodes. The plan only describes the file, so that a run can be evaluated and explained.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

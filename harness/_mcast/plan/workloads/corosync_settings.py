@@ -4,8 +4,6 @@ Keys in the scenario file take precedence over the embedded configuration file, 
 the cluster-wide settings.
 """
 
-from __future__ import annotations
-
 from collections import ChainMap
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Planning for cluster nodes that discover each other at startup."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Self

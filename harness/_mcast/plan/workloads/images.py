@@ -1,7 +1,5 @@
 """Resolve the ``images`` section of a scenario, and find the software that does not use its image."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode

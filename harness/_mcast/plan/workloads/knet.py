@@ -1,7 +1,5 @@
 """Values derived from the kronosnet settings of a planned cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from _mcast.config.cluster import KnetLink, KnetSettings, Transport

@@ -1,7 +1,5 @@
 """Planning for mcfirst, which listens to a group without sending any requests."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar, Self

@@ -1,7 +1,5 @@
 """Planning for omping, in which each node queries all others and they reply by unicast and multicast."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, Self

@@ -3,8 +3,6 @@
 A placeholder is ``${mcast:HOSTS.FIELD}`` or ``${mcast:HOSTS format='...'}``. Both forms take ``join='...'``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

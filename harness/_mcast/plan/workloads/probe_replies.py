@@ -6,8 +6,6 @@ to reply n + 1. Its scheduled time is the nominal time of the matching request, 
 without delay.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.net.protocols.probes.cast import AnswerCast

@@ -1,7 +1,5 @@
 """Resolve the ``programs`` section of a scenario to one program per host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path, PurePosixPath

@@ -1,7 +1,5 @@
 """Combine the votequorum options of a scenario with those of its embedded cluster configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The quorum rules of each node in a planned cluster, and firewall checks for connections to qnetd."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Find the parts of a plan that run as separate processes, whose timers a lab does not control."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from ..types.implementations import Made

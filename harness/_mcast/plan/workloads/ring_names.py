@@ -3,8 +3,6 @@
 A node without that file is assumed to resolve each name to the address that the named node uses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 

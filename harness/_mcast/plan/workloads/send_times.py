@@ -5,8 +5,6 @@ constant offset would only select another winner. Each datagram therefore has it
 of the seed, so that labs, the model and explanations use the same times.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ On such a host, a single socket joins all multicast groups of a stream. The sock
 address, so it needs exclusive use of its UDP port. This module has no side effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from itertools import product
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Planning for ssmping and asmping. Clients query one ssmpingd, which replies by unicast and multicast."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Self

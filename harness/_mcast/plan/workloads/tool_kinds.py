@@ -3,8 +3,6 @@
 The registry maps the class that describes a tool in a scenario file to the class that plans the tool.
 """
 
-from __future__ import annotations
-
 from _mcast.scenario.sections.tools import (
     AsmpingUse,
     CorosyncUse,

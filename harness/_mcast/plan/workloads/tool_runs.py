@@ -4,8 +4,6 @@ Like streams, tools are first planned without an end time. :func:`finish_tools` 
 duration of the scenario is known.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import replace

@@ -5,8 +5,6 @@ expectations about the stream. :func:`finish` then sets the end time and the non
 is recorded.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Container, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """How long datagrams can be in transit, and how precisely a lab measures that time."""
 
-from __future__ import annotations
-
 from ..types.model import End, Plan
 
 _LATE_REAL_S = 0.02

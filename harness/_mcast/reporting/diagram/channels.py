@@ -3,8 +3,6 @@
 The space between two rows is called a channel.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 

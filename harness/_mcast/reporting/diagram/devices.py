@@ -5,8 +5,6 @@ its VLANs is one link, and an MLAG has a link to each peer. If there are too man
 merged into one device.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby

@@ -4,8 +4,6 @@ The format is described at https://www.drawio.com/docs/reference/file-format/. L
 a style without ``html=1`` does not interpret markup.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 from xml.etree import ElementTree as ET

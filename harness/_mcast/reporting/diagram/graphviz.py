@@ -4,8 +4,6 @@ The language is described at https://graphviz.org/doc/info/lang.html. Only quote
 in quoted strings, and labels also interpret HTML entities.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.terminal import replace_unprintable

@@ -4,8 +4,6 @@ No link crosses a box. The links of a switch share a horizontal line below the s
 chart. Horizontal lines that would overlap are drawn at different heights. The layout is deterministic.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise

@@ -4,8 +4,6 @@ Coordinates are in SVG units, with the origin at the top left. Standalone diagra
 all use this model, so they show the same diagram.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 

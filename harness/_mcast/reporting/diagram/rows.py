@@ -5,8 +5,6 @@ are placed by their distance from the root of that tree. Hosts that are attached
 group in the row below those switches. A gap is left wherever a link passes through a row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise

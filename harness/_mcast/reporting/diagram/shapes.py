@@ -5,8 +5,6 @@ nodes is drawn side by side, and links enter at the top of each box. A larger gr
 links run down beside the columns. All positions are relative to the top centre of the switch or group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import accumulate

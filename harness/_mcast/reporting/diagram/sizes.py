@@ -1,7 +1,5 @@
 """Estimate the sizes of texts and boxes. Widths assume a wide font, so that no text overflows its box."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from unicodedata import combining, east_asian_width

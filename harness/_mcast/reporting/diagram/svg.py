@@ -6,8 +6,6 @@ pairs. Both lists are separated by spaces. A page can add classes to these eleme
 override the colours, which are CSS custom properties.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from html import escape
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Sanitise text for XML."""
 
-from __future__ import annotations
-
 
 def xml_text(text: str) -> str:
     """Replace characters that XML 1.0 does not allow (section 2.2) with U+FFFD. The text is not escaped."""

@@ -1,7 +1,5 @@
 """Formats a scenario's assumptions (input that was ignored, guessed or approximated) for HTML reports."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from pathlib import PurePath

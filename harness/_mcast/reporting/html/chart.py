@@ -4,8 +4,6 @@ Positions are percentages of the chart's duration. ``chart.js`` reads them from 
 and to zoom.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence

@@ -4,8 +4,6 @@ The report contains no harness internals, such as harness commands, paths or not
 supplies the fix as an ``Advice`` object.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace

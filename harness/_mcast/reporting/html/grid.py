@@ -5,8 +5,6 @@ embedded in compressed form and expanded on demand, so that a page with thousand
 opens quickly.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 import zlib

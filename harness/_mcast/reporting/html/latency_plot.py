@@ -1,7 +1,5 @@
 """Lay out the plots of the streams' latencies. Positions are percentages of a plot's width and height."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Remove the user's local directory names from the text of a report."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 

@@ -10,8 +10,6 @@ A report's data is masked in two stages before any page is rendered:
   does not recognise, such as another program's error message, therefore cannot leak.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
@@ -20,7 +18,7 @@ from enum import Enum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from _mcast.assumptions import Assumption
 from _mcast.plan.types.by_protocol import ByProtocol
@@ -34,7 +32,6 @@ from .vocabulary import is_allowed, is_generic_interface
 _NAMED_SECTIONS = {"ports": "port", "storm_control": "port", "acls": "name"}
 """The settings of a switch whose keys the user chooses, with the role of those keys."""
 _TEXT_VALUE = re.compile(r"\W*[^\W\d]")
-Held = TypeVar("Held")
 Address = IPv4Address | IPv6Address
 
 _UNMASKED = tuple(
@@ -171,7 +168,7 @@ class Mask:
             self._unknown[text] = self._numbered("hidden")
         return self._unknown.get(text, "")
 
-    def data(self, held: Held) -> Held:
+    def data[Held](self, held: Held) -> Held:
         """Return a copy of nested data with every string and address anonymised.
 
         Raises TypeError if the data contains a type that cannot be inspected.

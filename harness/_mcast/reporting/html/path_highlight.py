@@ -1,7 +1,5 @@
 """Map the path that a datagram took through the network to the boxes and links to highlight in a diagram."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from _mcast.analysis.explanation.model import Explanation, HopKind

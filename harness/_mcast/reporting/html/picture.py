@@ -1,7 +1,5 @@
 """The network diagrams of reports. The customer and case reports have a static one that marks the fault."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 

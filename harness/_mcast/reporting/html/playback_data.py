@@ -3,8 +3,6 @@
 The data stays compact even for hundreds of nodes. This module has no side effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 

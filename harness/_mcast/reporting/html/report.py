@@ -5,8 +5,6 @@ shown as a grid. The functions in this module take results and run folders and r
 writes to a file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

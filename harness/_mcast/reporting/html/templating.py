@@ -6,8 +6,6 @@ and ``on...`` attributes, so templates use classes. Data for scripts goes into a
 so that the data cannot close the block.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from base64 import b64encode

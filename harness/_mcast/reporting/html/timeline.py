@@ -4,8 +4,6 @@ Positions are percentages of the run's duration, so the tracks scale to the avai
 no side effects.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass

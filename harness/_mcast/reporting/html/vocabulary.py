@@ -5,8 +5,6 @@ A report's sentences are assembled from this package's messages and from the use
 replaced, so an outdated list makes a report harder to read but does not disclose anything.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

@@ -1,7 +1,5 @@
 """Formats a scenario's assumptions (input that was ignored, guessed or approximated) for terminal reports."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

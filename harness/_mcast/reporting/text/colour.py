@@ -1,7 +1,5 @@
 """Optional ANSI X3.64 colours for terminal reports. No information is conveyed by colour alone."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast.analysis.verdicts.model import Status

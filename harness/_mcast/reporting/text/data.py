@@ -3,8 +3,6 @@
 Keys may be added, but existing keys never change their meaning.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from _mcast.analysis.explanation import Explanation, Hop, lines

@@ -5,8 +5,6 @@ pair was not evaluated. A matrix of up to sixteen rows and columns is shown in f
 the rows and columns with unexpected results are shown, up to sixteen of each.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from _mcast.analysis.verdicts.model import Matrix

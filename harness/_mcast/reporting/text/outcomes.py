@@ -3,8 +3,6 @@
 The command line and the pytest plugin both use this module, so that their output is the same.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 from dataclasses import asdict, replace

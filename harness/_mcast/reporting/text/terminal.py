@@ -6,8 +6,6 @@ and the path of the first datagram that was unexpectedly lost or delivered. The 
 and the replay command follow. This module performs no I/O.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

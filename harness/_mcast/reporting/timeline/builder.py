@@ -1,7 +1,5 @@
 """Build a run's timeline from its plan and records. This module uses no I/O, clock or randomness."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

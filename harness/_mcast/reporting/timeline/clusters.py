@@ -1,7 +1,5 @@
 """The membership and quorum of a run's clusters over time, and the impact and cause of their outages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise

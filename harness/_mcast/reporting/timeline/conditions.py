@@ -4,8 +4,6 @@ The conditions are read from the ``NetworkState`` that explanations use, so that
 always agree. They do not depend on any datagram.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Convert device logs to timeline events and to intervals of switch state."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Summarise the latency of each stream over time, if an expectation bounds it or a link delays it."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Sequence
 from itertools import pairwise
 

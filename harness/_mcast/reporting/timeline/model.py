@@ -5,8 +5,6 @@ the records. Times are in scenario seconds from the start. Text fields hold comp
 the strings used in the scenario.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from enum import Enum

@@ -1,7 +1,5 @@
 """The three sentences that open the report on a run: the impact, the cause and the action."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.analysis.observations.history import History

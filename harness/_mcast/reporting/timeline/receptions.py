@@ -1,7 +1,5 @@
 """Condense the per-datagram delivery records into a few time intervals for each sender and group member."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Adapt the explanations of a run for the opening of a report and for customers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """The periods in which a node's membership and quorum do not change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Summarise the result of a run in a headline, and identify the packet loss that the headline describes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Find the times at which a receiver starts to lose a stream or recovers it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ provides the run's timeline so far. The timeline is rebuilt as records arrive, a
 CPU time for the lab.
 """
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Protocol

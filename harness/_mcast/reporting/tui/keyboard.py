@@ -1,7 +1,5 @@
 """Read single key presses without waiting for Enter. The terminal settings are restored on exit."""
 
-from __future__ import annotations
-
 import os
 import select
 from enum import Enum

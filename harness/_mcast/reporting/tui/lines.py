@@ -1,7 +1,5 @@
 """Format events as plain text, one per line, for logs and dumb terminals."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.analysis.observations.phrases import format_time

@@ -3,8 +3,6 @@
 All texts come from user files, so they are displayed literally and never interpreted as markup.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from rich.columns import Columns

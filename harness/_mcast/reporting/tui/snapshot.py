@@ -1,7 +1,5 @@
 """Query a run's timeline for the switch tables, reception and recent events at a point in time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Display a run over time, either interactively on a terminal or as plain lines."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace

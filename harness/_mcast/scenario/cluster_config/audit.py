@@ -1,7 +1,5 @@
 """Audit a cluster configuration in either format."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Document type declarations are rejected, because they can define entities and in
 XML is passed to the Expat parser unchanged.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ Every element and attribute is reported, unless its row in ``corosync_keys`` sho
 has no effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.config.corosync_keys import CMAN_ROOT, KeyUse, find_key

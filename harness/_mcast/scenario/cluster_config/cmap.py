@@ -4,8 +4,6 @@ The functions in this module accept any input. An invalid value is replaced with
 ``corosync_rejections`` reports it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Every key is reported, unless its row in ``corosync_keys`` shows that it is modelled or has no effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import AssumptionKind

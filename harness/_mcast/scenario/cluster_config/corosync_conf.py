@@ -1,7 +1,5 @@
 """Read the ring, node and quorum settings from a corosync.conf(5) for corosync 1 to 3."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address

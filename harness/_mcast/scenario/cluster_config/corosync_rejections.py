@@ -4,8 +4,6 @@ The rules are those of corosync 3.1 (exec/coroparse.c, totemconfig.c, logconfig.
 ``benchmarks/agreement/config_acceptance.py`` compares them with the installed corosync.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 

@@ -3,8 +3,6 @@
 Other settings can write files, load keys, open a watchdog, run programs or change the host's scheduler.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 An edit changes single lines of the user's text, so the result keeps its comments, host names and secrets.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The result of auditing a cluster configuration: the settings that the simulation does not model."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

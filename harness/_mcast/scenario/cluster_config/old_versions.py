@@ -3,8 +3,6 @@
 The defaults are those of exec/totemconfig.c in corosync 2.4.5, and of cman-preconfig.c in cman 3.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Read a saved or pasted cluster configuration in either format."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from functools import lru_cache

@@ -5,8 +5,6 @@ unknown settings, because the planner reports the settings that it ignores. A va
 is known or the value is a number, a boolean or an address.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import lru_cache

@@ -4,8 +4,6 @@ The parser follows corosync's own (exec/coroparse.c), including its restrictions
 and a comment must be on a separate line.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -6,8 +6,6 @@ usually ``rfc``. This package depends on the settings of ``SnoopingConfig``, but
 not subclass a profile. If the existing settings cannot describe a platform, add a setting.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from .kernels import renamed

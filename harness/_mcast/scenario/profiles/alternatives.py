@@ -1,7 +1,5 @@
 """The values that an unverified profile setting could have on a real switch."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from enum import Enum

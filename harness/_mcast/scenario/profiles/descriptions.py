@@ -1,7 +1,5 @@
 """The behaviour that each value of a profile setting stands for, in the words that assumptions use."""
 
-from __future__ import annotations
-
 from .alternatives import format_value
 
 _ANY = "*"

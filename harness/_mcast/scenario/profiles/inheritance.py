@@ -7,8 +7,6 @@ An inherited value is normally not verified, because the base describes another 
 describes a switch of the same platform as its base, so the values that it omits keep their status.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address

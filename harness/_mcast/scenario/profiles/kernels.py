@@ -5,8 +5,6 @@ the profile, because RHEL backported commit b00589af3b04 to older kernels. That 
 multicast when there is no querier.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -10,15 +10,13 @@ A file that ``inherits`` from another profile may omit the values that the base 
 specify everything, because an implicit default would be an unmarked guess.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from datetime import date
 from enum import Enum
 from functools import cache
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from _mcast.errors import Problem, ScenarioError
 from _mcast.net.protocols.effects import Unregistered
@@ -52,7 +50,6 @@ _NATIVE_PLANE_ERRORS = {
     DataPlane.OPENVSWITCH: _MUST_BE_EMULATED + "for the real Open vSwitch, use the profile ovs or ovs-strict",
 }
 
-_Choice = TypeVar("_Choice", bound=Enum)
 Parse = Callable[[Scalar], object]
 """Converts a scalar to a value. Raises ValueError with a user-facing message."""
 
@@ -106,8 +103,8 @@ def _integer(lowest: int, highest: int) -> Parse:
     return parse
 
 
-def _one_of(choices: type[_Choice]) -> Parse:
-    def parse(scalar: Scalar) -> _Choice:
+def _one_of[Choice: Enum](choices: type[Choice]) -> Parse:
+    def parse(scalar: Scalar) -> Choice:
         words = tuple(str(choice.value) for choice in choices)
         if scalar.text not in words:
             message = f'"{scalar.text}" is not one of {", ".join(words)}{closest(scalar.text, words)}'

@@ -6,8 +6,6 @@ another profile. Reports therefore never present a guess as a fact. The protocol
 behaviour that these settings control.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The schema is generated from the loader's tables. It checks less than the loader
 citations. ``make schema`` writes it together with the other schemas.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import Any, get_args, get_origin, get_type_hints
 

@@ -1,7 +1,5 @@
 """Scenario models for a cluster's fencing policy and for bounds on its delivery pauses."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar, Literal, Self
 

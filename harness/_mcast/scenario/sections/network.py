@@ -80,7 +80,7 @@ _EMULATED_HOST_HINTS = {
 }
 
 
-def _check_nics(entry: "Nodes | Router") -> None:
+def _check_nics(entry: Nodes | Router) -> None:
     """Raise ValueError if a node or router with ``nics`` sets a per-interface key outside ``nics``."""
     for key in ("on", *Plugged.model_fields):
         if key in entry.model_fields_set:

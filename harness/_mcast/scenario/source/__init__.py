@@ -9,8 +9,6 @@ re-import. In return, the project maintains its own loader and editor, and trans
 libyaml.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from .node import (

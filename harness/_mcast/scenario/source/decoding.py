@@ -3,8 +3,6 @@
 A file is read as UTF-8, unless it starts with the byte order mark of UTF-16.
 """
 
-from __future__ import annotations
-
 import re
 
 import webencodings

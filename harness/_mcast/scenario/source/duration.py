@@ -5,8 +5,6 @@ Output never uses a unit above seconds (``260 s``, ``250 ms``, ``10 us``), so th
 260 s are easy to compare.
 """
 
-from __future__ import annotations
-
 import re
 
 MAX_DURATION_S = 366 * 86400.0

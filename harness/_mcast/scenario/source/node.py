@@ -4,8 +4,6 @@ This module does not read files and has no knowledge of scenarios. Every node st
 of its first character, so that an error found at any later stage can be reported at that position.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence as AnySequence
 from dataclasses import dataclass
 from pathlib import Path

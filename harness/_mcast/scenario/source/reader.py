@@ -9,8 +9,6 @@ Multiple documents, tags, merge keys, non-string keys and files that exceed the 
 sequences and control characters are removed from quoted values, because values are printed later.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field

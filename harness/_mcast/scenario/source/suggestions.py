@@ -1,7 +1,5 @@
 """Spelling suggestions for unknown words."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 

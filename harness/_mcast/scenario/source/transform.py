@@ -4,8 +4,6 @@ Both are pure. Every node keeps its position in the file it came from, so an err
 that variant. Merging follows JSON Merge Patch (RFC 7396), except that some lists are appended to.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping as AnyMapping
 from collections.abc import Sequence as AnySequence

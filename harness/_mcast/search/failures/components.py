@@ -4,8 +4,6 @@ A plan has one link per VLAN and one host per interface. This module merges them
 so that everything that shares a cable or a chassis fails together.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Data types for the failures that an audit or a fault search injects."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """The planned network of a scenario, from which an audit derives a scenario for each failure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Choose the environment of a search's programs, by running the schedule without faults."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from _mcast.engine.common.programs import TimeStalledError
@@ -21,7 +19,7 @@ def run_baseline(run: Callable[[Environment], Trial], specified: Environment | N
         return run(specified)
     try:
         trial = run("fixed")
-    except (HostError, TimeStalledError):
+    except HostError, TimeStalledError:
         raise
     except Exception:  # noqa: BLE001  the second run raises it again, unless a missing variable caused it
         trial = None

@@ -1,7 +1,5 @@
 """A subject of the fault search whose invariant is the expectations of a scenario."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 from dataclasses import replace

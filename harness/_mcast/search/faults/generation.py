@@ -5,8 +5,6 @@ small changes, and mixes in constants from the imported modules. This module ins
 bytes to ``fuzz_one_input``, so that every lab gets an independent schedule that depends only on the seed.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The search loop: run schedules until one fails, shrink it, save it and replay it."""
 
-from __future__ import annotations
-
 import math
 import time
 import traceback

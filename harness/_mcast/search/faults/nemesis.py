@@ -1,7 +1,5 @@
 """A subject of the fault search whose invariant is a Python function, and the object that injects faults."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import shutil
@@ -237,9 +235,9 @@ class Experiment:
         __tracebackhide__ = True
         try:
             return run(self)
-        except (HostError, TimeStalledError):
+        except HostError, TimeStalledError:
             raise
-        except (Exception, pytest.fail.Exception):
+        except Exception, pytest.fail.Exception:
             holds = partial(self._holds_without_faults, invariant, variant, options)
             if self._specified_environment(variant, options) or holds("fixed") or not holds("inherited"):
                 raise

@@ -1,7 +1,5 @@
 """The result of a fault search, as an object, as text and as JSON data."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field

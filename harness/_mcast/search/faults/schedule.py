@@ -1,7 +1,5 @@
 """Faults, schedules of faults, and the result of running one schedule."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Hashable
 from dataclasses import dataclass

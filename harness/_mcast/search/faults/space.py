@@ -1,7 +1,5 @@
 """The faults that a search may inject into a network, and the rules for combining them."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Iterable, Iterator, Sequence

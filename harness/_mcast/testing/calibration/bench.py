@@ -4,8 +4,6 @@ An experiment is a generator that queues frames on the bench and yields the time
 The driver sends the queued frames, passes received frames to the bench, and advances the bench's clock.
 """
 
-from __future__ import annotations
-
 import math
 import struct
 from collections import Counter
@@ -14,7 +12,7 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network, IPv6Address
 from itertools import count
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import Send
@@ -23,8 +21,7 @@ from _mcast.net.wire import ethernet, ipv4, ipv6, pim, probe
 from _mcast.net.wire.checksum import checksum, pseudo_header
 from _mcast.net.wire.membership import Address, ControlFrame, Message, Report
 
-_Result = TypeVar("_Result")
-Experiment = Generator[float, None, _Result]
+Experiment = Generator[float, None, Result]
 
 DEFAULT_NETWORK = IPv4Network("198.18.0.0/24")
 """The subnet of the source addresses, which is reserved for testing network devices (RFC 2544)."""
@@ -140,9 +137,9 @@ class Bench:
                     except StopIteration:
                         del due[experiment]
 
-    def repeating(
-        self, action: Callable[[], None], interval_s: float, experiment: Experiment[_Result]
-    ) -> Experiment[_Result]:
+    def repeating[Result](
+        self, action: Callable[[], None], interval_s: float, experiment: Experiment[Result]
+    ) -> Experiment[Result]:
         """Run an experiment, and call ``action`` before it starts and at every interval until it ends."""
         action_s = resume_s = self.now
         while True:
@@ -153,7 +150,7 @@ class Bench:
                 try:
                     resume_s = next(experiment)
                 except StopIteration as stop:
-                    result: _Result = stop.value
+                    result: Result = stop.value
                     return result
             yield min(action_s, resume_s)
 

@@ -1,7 +1,5 @@
 """Run a calibration on interfaces that are cabled to a switch."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 
@@ -62,6 +60,6 @@ def _fault(port: ExternalPort, carrier_changes: int) -> str:
     try:
         if port.carrier_changes() != carrier_changes:
             return f"{port.name} lost its carrier"
-    except (HarnessError, OSError):
+    except HarnessError, OSError:
         return f"{port.name} no longer exists"
     return ", ".join(f"{count} frames on {port.name} {loss}" for loss, count in port.losses().items())

@@ -3,8 +3,6 @@
 A value counts as measured only if the observations rule out the other explanations that are noted here.
 """
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The raw results of a calibration. A result is missing if its experiment was inconclusive or did not run."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 from enum import Enum, Flag, auto

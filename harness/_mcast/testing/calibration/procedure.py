@@ -4,8 +4,6 @@ A switch remembers queriers and router ports for minutes, and a calibration cann
 therefore listens before it sends any query, and turns further ports into router ports only at the end.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -13,7 +11,7 @@ from enum import Enum
 from functools import partial
 from ipaddress import IPv4Address
 from itertools import permutations
-from typing import Any, TypeVar
+from typing import Any
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.membership import Address, Query
@@ -31,8 +29,6 @@ from .observations import (
 )
 from .timers import Timers
 from .trials import FAST_QUERY_INTERVAL_S, Trials
-
-_Result = TypeVar("_Result")
 
 MAX_TIMER_S = 310.0
 """The longest timer that a calibration waits for by default. No built-in profile has a longer timer."""
@@ -126,7 +122,7 @@ class Procedure:
     def _enter(self, stage: Stage) -> None:
         self.stage, self._stage_started_s = stage, self.bench.now
 
-    def _attempt(self, experiment: Experiment[_Result]) -> Experiment[_Result | None]:
+    def _attempt[Result](self, experiment: Experiment[Result]) -> Experiment[Result | None]:
         """Run an experiment. If it is inconclusive, record the reason and return None."""
         try:
             return (yield from experiment)
@@ -225,7 +221,7 @@ class Procedure:
             message = Query(version=version, max_response_s=1.0)
             self.bench.send(self._router, self.bench.frame(self._router, message, Dialect.MLD), copies=1)
 
-    def _as_querier(self, experiment: Experiment[_Result]) -> Experiment[_Result]:
+    def _as_querier[Result](self, experiment: Experiment[Result]) -> Experiment[Result]:
         """Run an experiment while the router port sends frequent IGMP and MLD queries."""
         return self.bench.repeating(self._keep_querier, FAST_QUERY_INTERVAL_S, experiment)
 

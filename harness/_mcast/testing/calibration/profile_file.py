@@ -1,7 +1,5 @@
 """Compare the findings of a calibration with a base profile, and format them as a profile file."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Mapping

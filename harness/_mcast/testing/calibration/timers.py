@@ -8,8 +8,6 @@ All timers are assumed to use the clock of the membership timer. A sweep of 10 s
 router port and querier timers undetermined.
 """
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Iterator, Sequence

@@ -14,8 +14,6 @@ The trials have these limits:
   not determined.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from functools import partial

@@ -5,8 +5,6 @@ The completed template is an ordinary scenario file that users can edit and pass
 are derived from the profile, so that all of the profile's timers expire before the scenario ends.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 from string import Template

@@ -4,8 +4,6 @@ The summary is derived only from the plan and the records of a run. Effects that
 omitted, and sender-receiver pairs with the same reception are reported once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Format the results of the platform test cases for a terminal, as Markdown or as JSON data."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

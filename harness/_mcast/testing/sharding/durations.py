@@ -4,8 +4,6 @@ Entries are named like pytest node IDs, relative to the working directory, so th
 The file is optional. If it is missing or damaged, durations are estimated from the plans.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import os

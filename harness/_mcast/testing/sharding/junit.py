@@ -4,8 +4,6 @@ The format has no standard. These are the elements that pytest writes (xunit2) a
 read. The class name is the file's path with dots as separators.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree as ET

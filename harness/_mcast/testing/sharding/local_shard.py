@@ -3,8 +3,6 @@
 The shard's results are recorded so that they can later be merged with the results of the other shards.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from pathlib import Path

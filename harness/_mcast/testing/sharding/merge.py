@@ -4,8 +4,6 @@ The worst case is a scenario that no machine runs, because then nothing fails. T
 taken from the recorded partitions, and a run without a result is reported as missing or interrupted.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set

@@ -1,7 +1,5 @@
 """Messages that are printed both when running a shard and when merging shard results."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -5,8 +5,6 @@ are assigned longest first to the least loaded shard, so no two shards differ by
 scenario.
 """
 
-from __future__ import annotations
-
 import heapq
 import re
 from collections.abc import Mapping

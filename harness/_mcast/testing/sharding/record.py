@@ -4,8 +4,6 @@ The first line contains the whole partition, so any one record shows the runs ex
 is appended for each run when it ends. A repeated run has several lines, and the last one counts.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import shlex

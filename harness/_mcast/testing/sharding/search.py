@@ -1,7 +1,5 @@
 """Find and read the shard records in the output folders of CI jobs, and report any missing results."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

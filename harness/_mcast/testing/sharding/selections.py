@@ -5,8 +5,6 @@ an earlier result only if both come from the same run. Runs that differ in seed,
 file version count as different runs.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace

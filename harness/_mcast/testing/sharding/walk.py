@@ -1,7 +1,5 @@
 """Traverse the output folders of CI jobs."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from pathlib import Path

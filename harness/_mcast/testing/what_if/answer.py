@@ -1,7 +1,5 @@
 """Predict the outcome of every combination of setting values in a what-if analysis."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import closing

@@ -8,8 +8,6 @@ If a setting appears where a name is expected, it applies to all entries, so ``n
 ``nodes.*.count``. A path may refer to a setting that the file omits, but not to a switch that does not exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ variant as if they were written in the file, so that normal scenario validation 
 refer to the option instead of a position in the file.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass

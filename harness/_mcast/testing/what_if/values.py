@@ -6,8 +6,6 @@ same at both ends: ``100s..300s/50s``. Ranges use exact decimal arithmetic. Any 
 so ``null`` removes a key.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Propose a second corosync link on a network that all nodes already have, as an edit of corosync.conf."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from ipaddress import IPv4Network

@@ -5,8 +5,6 @@ checked at its middle, so that an expectation still holds if a later run has sli
 All times are on the clock of the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal

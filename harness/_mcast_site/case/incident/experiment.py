@@ -3,8 +3,6 @@
 The model screens the scripts and the remedies. A lab then runs only the best script and the chosen remedy.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterable
 from contextlib import closing, suppress

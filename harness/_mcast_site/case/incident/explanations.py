@@ -1,7 +1,5 @@
 """Turn the logged triggers of an incident, or else the hypotheses, into the scripts of a replay."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

@@ -1,7 +1,5 @@
 """The imported site in which an incident is replayed, and the links that the names in the logs refer to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import chain
 

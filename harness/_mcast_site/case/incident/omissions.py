@@ -4,8 +4,6 @@ The replica decides which host state the cluster's traffic may depend on, and th
 decision to a remedy.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The effects of an incident according to the logs or to a run."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Reduce the outcomes of an incident to health patterns, and describe the differences between those."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
 

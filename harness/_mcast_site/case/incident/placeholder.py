@@ -1,7 +1,5 @@
 """Split the placeholder switch of a site without switch configurations, to fit the groups in its logs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from _mcast.scenario.source import Data

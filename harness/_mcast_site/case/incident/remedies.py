@@ -1,7 +1,5 @@
 """The remedies to try under a replay, and the weakness that each of them removes."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Import the site of a past incident, and replay the incident in it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace

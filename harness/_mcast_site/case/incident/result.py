@@ -1,7 +1,5 @@
 """Describe the result of a replay, and turn the remedy that survives it into the fix of the case."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 

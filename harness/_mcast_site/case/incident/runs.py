@@ -1,7 +1,5 @@
 """Write the scenario of a replay, and run it in the model or in a lab."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The common sections describe the fault, so the variant ``fix`` lists only its di
 ``variants`` decides the setups and their times, and ``expectations`` decides what each variant checks.
 """
 
-from __future__ import annotations
-
 from _mcast.scenario.source import Data
 from _mcast.testing.scenario_check import ScenarioCheck
 from _mcast.testing.scenario_data import BlockList, Section, variant_changes

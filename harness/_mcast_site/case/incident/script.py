@@ -1,7 +1,5 @@
 """The timed faults of a replay, and the timeline steps that inject them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Select the incident to replay. Every diagnosis imports this module, so it must not load the lab code."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast_site.diagnosis.cause_types import Level

@@ -8,8 +8,6 @@ For example, if the fault's steps began at 20 s and the remedy's steps at 35 s, 
 The fault's expectations move by 15 s, and those of the remedy keep their times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

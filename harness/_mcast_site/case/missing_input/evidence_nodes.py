@@ -1,7 +1,5 @@
 """Take the nodes of a network from the probes or the logs, if the configurations do not name them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 from typing import NamedTuple

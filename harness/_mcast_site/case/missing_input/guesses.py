@@ -1,7 +1,5 @@
 """Decide which of the importer's guesses keep a diagnosis open, and name the input that would settle them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -4,8 +4,6 @@ All text is free of secrets and control characters, but is not escaped. Times ar
 or on an arbitrary common scale if the logs contain no year or time zone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Replace the generic interface names of an imported network with those of the site, for its diagram."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

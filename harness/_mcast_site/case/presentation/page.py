@@ -1,7 +1,5 @@
 """The page for a support case, which ``mcast diagnose --html`` writes for the customer."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

@@ -4,8 +4,6 @@ The default report fits on one screen. It always has the summary, the status of 
 about the fix, and then as many details as fit. Its last line names the details that only ``--all`` shows.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Turn the settings whose reset heals a replica into the causes of a case."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Let a replica of a healthy cluster evaluate the firewall rules that the diagnosis and the model cannot."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from _mcast.assumptions import Assumption, AssumptionCode

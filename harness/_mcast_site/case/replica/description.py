@@ -1,7 +1,5 @@
 """Describe the state of a replica, and how it compares with the evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Convert the repairs of a replica's hosts into the edits of a ``SiteChange``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Assemble the fix of a case from the repairs that healed its replica."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

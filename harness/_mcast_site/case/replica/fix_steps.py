@@ -1,7 +1,5 @@
 """Present the changes that repair a replica as the steps of a fix."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 

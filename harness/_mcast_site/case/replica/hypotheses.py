@@ -1,7 +1,5 @@
 """Report the injected faults that match the evidence, and the checks that tell them apart."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from _mcast.terminal import replace_unprintable

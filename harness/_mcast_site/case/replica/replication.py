@@ -1,7 +1,5 @@
 """Decide whether a case needs a replica, and turn the replica's findings into causes and a fix."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Write a replica as a self-contained scenario with one variant for the fault and one for the fix."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

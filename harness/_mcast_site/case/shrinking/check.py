@@ -1,7 +1,5 @@
 """Check that a shortened scenario still shows the fault and verifies the fix."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Express the main settings of a corosync.conf as the keys of a traffic entry."""
 
-from __future__ import annotations
-
 from _mcast.net.protocols.totem.group import group_of
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync

@@ -1,7 +1,5 @@
 """Shrink the scenario of a replica, by reducing its hosts and leaving the rest to the lab's defaults."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import replace

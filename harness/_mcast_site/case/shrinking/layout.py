@@ -1,7 +1,5 @@
 """Remove the repetitions from a scenario, without changing what it runs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from _mcast.testing.scenario_data import Section, without_citations

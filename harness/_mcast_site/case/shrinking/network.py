@@ -1,7 +1,5 @@
 """Shrink the scenario of an imported network, by predicting it without some of its settings."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """The values of ``--accept``, and the next steps that turn an unverified result into a verdict."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Hashable, Iterable, Iterator, Sequence

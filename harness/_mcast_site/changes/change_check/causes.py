@@ -1,7 +1,5 @@
 """Group the doubts about a change by their cause, and rank them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from itertools import takewhile

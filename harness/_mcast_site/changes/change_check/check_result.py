@@ -1,7 +1,5 @@
 """The result of checking a configuration change, before the user's acceptances are applied."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Check how a configuration change affects a corosync cluster's links, quorum and fencing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial

@@ -4,8 +4,6 @@ Changed settings matter only when something fails, so they are tried on an ideal
 time.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Simulates a network before and after a change, and finds the pairs of hosts that lose more traffic."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import closing, suppress

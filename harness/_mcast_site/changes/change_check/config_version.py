@@ -5,8 +5,6 @@ shared file to a node unless its version is missing, zero or lower than the node
 Neither rejects an equal version.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

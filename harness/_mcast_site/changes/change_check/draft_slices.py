@@ -1,7 +1,5 @@
 """Cut a draft scenario of a whole site down to the part that one simulation needs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 

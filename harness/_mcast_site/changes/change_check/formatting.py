@@ -1,7 +1,5 @@
 """Formats the multicast loss during a change as messages. Node counts include only receivers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from _mcast.analysis.verdicts.model import FencingState

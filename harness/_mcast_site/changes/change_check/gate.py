@@ -3,8 +3,6 @@
 Every changed line is either evaluated, known to be irrelevant, or reported as unverified.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial

@@ -5,8 +5,6 @@ change. They must also reach the rest of the network through equivalent switches
 equivalence class are kept, so that traffic between equivalent devices is simulated too.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields

@@ -1,7 +1,5 @@
 """Find the switch ports behind the network cards of a host whose configuration is in the input."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from functools import cached_property

@@ -1,7 +1,5 @@
 """List the changed lines that the check ignores, so that the user can see what a pass does not cover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from _mcast.text import abbreviate

@@ -3,8 +3,6 @@
 Changes to unused ports and VLANs cannot affect traffic.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence

@@ -4,8 +4,6 @@ Settings are compared in normalised form, so differences in indentation, line en
 independent blocks are ignored. Lines that the parser classifies as irrelevant are omitted.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence

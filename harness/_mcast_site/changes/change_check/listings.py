@@ -1,7 +1,5 @@
 """The lists of assumptions, changes and needs in the text reports of ``check-change`` and ``rehearse``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -9,8 +9,6 @@ have such a cause, because the real host has loaded it:
 | does not depend on the host    | failed     | unverified                          |
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace

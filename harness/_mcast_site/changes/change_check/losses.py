@@ -1,7 +1,5 @@
 """Connectivity that a configuration change removes, and the user's acceptance of such a loss."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace

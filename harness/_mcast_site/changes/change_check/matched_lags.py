@@ -1,7 +1,5 @@
 """Find the bonds whose switch ports are known to match their mode."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from _mcast_site.ingest.site_network.hosts import Bundling, Host, PhysicalUplink

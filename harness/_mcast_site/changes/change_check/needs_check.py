@@ -1,7 +1,5 @@
 """Compare the needs of a cluster before and after a change, and check that the change has a safe order."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

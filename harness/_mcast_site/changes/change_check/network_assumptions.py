@@ -1,7 +1,5 @@
 """Select the assumptions on which the simulations of a change depend."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The networks that the change check simulates, in their states before and after a change."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 

@@ -1,7 +1,5 @@
 """The text and the JSON of one simulated network in the report of ``mcast check-change``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 

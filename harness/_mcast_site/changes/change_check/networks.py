@@ -3,8 +3,6 @@
 These are the cluster's network, and a network of the non-cluster hosts in each changed VLAN.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence

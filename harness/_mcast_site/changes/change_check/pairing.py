@@ -3,8 +3,6 @@
 Changed files that cannot be compared line by line are reported as a whole.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

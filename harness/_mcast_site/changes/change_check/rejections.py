@@ -1,7 +1,5 @@
 """Find the faults that no option accepts, such as new files that their software would not load."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath

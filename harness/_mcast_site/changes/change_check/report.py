@@ -1,7 +1,5 @@
 """The text and JSON reports of ``mcast check-change``."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace

@@ -1,7 +1,5 @@
 """The sections of a ``mcast check-change`` report about rejections, losses and simulations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 

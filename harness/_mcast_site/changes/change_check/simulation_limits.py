@@ -1,7 +1,5 @@
 """Recognise the simulations that could hide the effect of a changed multicast setting."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionKind, AssumptionTopic

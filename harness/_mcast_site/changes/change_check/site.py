@@ -3,8 +3,6 @@
 This module also applies the indirect effects of a change, such as ports that BPDU guard disables.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

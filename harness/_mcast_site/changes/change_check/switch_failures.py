@@ -1,7 +1,5 @@
 """Compare the quorum of two versions of a site while one of its switches, or a link between two, is down."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ new settings at once. Nodes should keep receiving from the senders that reached 
 receive from the other senders too.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Iterator
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Name the unverified vendor default on which a failure rests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

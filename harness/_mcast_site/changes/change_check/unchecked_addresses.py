@@ -1,7 +1,5 @@
 """The doubts about addresses and gateways in a check that does not evaluate the needs of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode

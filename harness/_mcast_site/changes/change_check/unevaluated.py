@@ -1,7 +1,5 @@
 """Finds the settings in a bundle that can affect the network, but that the model does not evaluate."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

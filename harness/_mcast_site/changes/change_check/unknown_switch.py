@@ -4,8 +4,6 @@ The placeholder switch floods multicast, so that its invented snooping causes no
 in which it snoops, shows whether the result depends on that choice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Select the unverified changes that a report lists, so that each line appears only once."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the nodes that an operator cannot reach with SSH."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 from itertools import product

@@ -1,7 +1,5 @@
 """Evaluate all needs of a cluster in one state."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

@@ -4,8 +4,6 @@ The needs follow only the active member of a bond, and a lab tests only one assi
 Such a bond also uses each other member that has a carrier, even if that member no longer reaches the peers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The files do not show which card has which name. Without an archive that identif
 are only grounds for a review.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """List the connections that a cluster needs in a given state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Determine the cluster configuration of each version of a site, as the site's corosync would run it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address

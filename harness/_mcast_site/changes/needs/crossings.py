@@ -4,12 +4,10 @@ The model lacks some settings and devices. While the site works, each of them is
 that crosses it today. It can decide the result of a change only where the traffic crosses it in a new way.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from _mcast.net.protocols.firewall.packet import UDP, Packet
 from _mcast_site.ingest.site_network.wiring import Card
@@ -21,7 +19,6 @@ from .hops import HostHop, PortHop
 from .state import SiteState
 
 RouteSource = Callable[[SiteState], Iterable[tuple[Need, Connection, TracedRoute]]]
-_Hop = TypeVar("_Hop", HostHop, PortHop)
 
 
 class TrafficAspect(StrEnum):
@@ -42,14 +39,14 @@ class TrafficAspect(StrEnum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NewCrossing(Generic[_Hop]):
+class NewCrossing[Hop: (HostHop, PortHop)]:
     """A hop at which a need's traffic is new in some ``aspects``. ``need`` is the title of the need.
 
     ``packets`` has one packet for each connection of the need that is new there in the same aspects. At a
     port, ``switch_aspects`` holds the aspects that are also new to all other ports of the switch.
     """
 
-    hop: _Hop
+    hop: Hop
     need: str
     aspects: frozenset[TrafficAspect]
     switch_aspects: frozenset[TrafficAspect] = frozenset()

@@ -1,7 +1,5 @@
 """Explain where the path between two segments of the switches ends."""
 
-from __future__ import annotations
-
 import networkx as nx
 
 from _mcast.config.link_rules import Segment

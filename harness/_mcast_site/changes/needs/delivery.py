@@ -1,7 +1,5 @@
 """A connection between two hosts, and the result of tracing it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Predicts multicast delivery between all nodes for an hour, with and without a restart of each switch."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from itertools import permutations

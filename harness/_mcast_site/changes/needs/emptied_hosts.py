@@ -1,7 +1,5 @@
 """Find the hosts whose network file remains after a change, but is empty or no longer identifies them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from _mcast_site.ingest.configs.read import Configuration

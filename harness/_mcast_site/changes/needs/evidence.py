@@ -1,7 +1,5 @@
 """Read the health and the interfaces that the archives and the status output of a site show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The further flows that the user names as needs."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from ipaddress import IPv4Network, IPv6Network, ip_network

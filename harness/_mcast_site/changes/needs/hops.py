@@ -1,7 +1,5 @@
 """The network cards and switch ports that a traced packet crosses."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast_site.ingest.site_network.wiring import Card

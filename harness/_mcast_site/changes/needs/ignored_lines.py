@@ -1,7 +1,5 @@
 """List the lines of a site's switches and hosts that the needs and the labs ignore, with their scopes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network, IPv6Network, ip_network

@@ -1,7 +1,5 @@
 """Give the states of a change a reported loss of multicast that no file explains."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

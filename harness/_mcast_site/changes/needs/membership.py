@@ -1,7 +1,5 @@
 """Derive the memberships, the quorum and the fencing of a cluster from the links that work."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -1,7 +1,5 @@
 """Reduce the firewall of a node to its effect on IGMP or MLD, as rules for a modelled host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv6Address

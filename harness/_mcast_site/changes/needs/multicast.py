@@ -4,8 +4,6 @@ The tracer evaluates the path of a packet, and this module adds the effects of s
 from its start for an hour, as in ``check-change``, so that all membership and querier timers expire.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter
@@ -483,7 +481,7 @@ def _has_losses(trial: _Trial, alternative: _Alternative) -> bool | None:
     named = named_profiles(name, _scenario(trial).profiles)
     try:
         plan = _plan(trial, {key: with_values(profile, {setting: value}) for key, profile in named.items()})
-    except (ScenarioError, ValueError):
+    except ScenarioError, ValueError:
         return None  # The configuration contradicts this value.
     prediction = predict(plan)
     if prediction.outcome.interrupted:

@@ -1,7 +1,5 @@
 """Describe a state of a site as a scenario's network, with modelled hosts, to simulate its multicast."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from ipaddress import IPv4Network, IPv6Network

@@ -7,12 +7,10 @@ outcome is reused only if both of its hosts and everything between them are unch
 are omitted, because each ``RolloutSetting`` has a separate cache.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from _mcast.net.wire.membership import Address
@@ -21,8 +19,6 @@ from _mcast_site.ingest.site_network.wiring import Card
 from .delivery import Connection, ConnectionOutcome
 from .state import ByIdentity, RolloutSetting, SiteState
 from .switching import ActivePort, Leg, PortKey
-
-_Version = TypeVar("_Version")
 
 
 class _CitedPort(NamedTuple):
@@ -129,7 +125,7 @@ class OutcomeCache:
         return owners
 
 
-def _register_version(known: list[_Version], version: _Version) -> int:
+def _register_version[Version](known: list[Version], version: Version) -> int:
     """Return the position of a version among the known versions, to which a new version is added."""
     if version not in known:
         known.append(version)

@@ -1,7 +1,5 @@
 """Stand-ins for the servers that a cluster needs, and for the router that leads to some of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network, ip_interface

@@ -1,7 +1,5 @@
 """Compare the size of a connection's packets with the MTUs on its path."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

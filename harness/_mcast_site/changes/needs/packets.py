@@ -1,7 +1,5 @@
 """Derive, describe and filter the sample packets with which a connection is traced."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

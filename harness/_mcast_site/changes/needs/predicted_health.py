@@ -3,8 +3,6 @@
 As in the membership, a connection whose result is unknown counts as working.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import combinations

@@ -3,8 +3,6 @@
 The rules follow ``remove_ro_entries`` in exec/cfg.c, and ``votequorum_readconfig`` in exec/votequorum.c.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

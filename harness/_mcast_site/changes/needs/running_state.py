@@ -1,7 +1,5 @@
 """Correct the state that the files of a site describe with the running state that its archives show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the texts of ceph.conf and keepalived.conf, which the steps of a rollout install."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast_site.ingest.bundles import Member

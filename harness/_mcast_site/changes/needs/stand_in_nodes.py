@@ -1,7 +1,5 @@
 """Stand-ins for the nodes whose network configuration is not in the input."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 

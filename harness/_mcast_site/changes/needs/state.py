@@ -1,12 +1,10 @@
 """The state of a whole site at one point of a rollout."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
 from ipaddress import ip_address
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from _mcast.assumptions import Assumption
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
@@ -31,13 +29,11 @@ from .start_state.cluster_keys import ClusterKeys
 from .start_state.unread_addresses import UnreadAddress
 from .switching import Outage, PoweredLayout, Switching
 
-_Value_co = TypeVar("_Value_co", covariant=True)
 
-
-class ByIdentity(Generic[_Value_co]):
+class ByIdentity[Value]:
     """The key of a cache for an immutable value that would be slow to hash or to compare."""
 
-    def __init__(self, value: _Value_co) -> None:
+    def __init__(self, value: Value) -> None:
         self.value = value
 
     def __hash__(self) -> int:

@@ -4,8 +4,6 @@ An MLAG is one port on the first peer that has a working member. It carries the 
 carry, with the smaller MTU.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Trace a connection through the routes, interfaces, switches and firewalls of a site."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product

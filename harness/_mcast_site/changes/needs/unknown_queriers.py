@@ -1,7 +1,5 @@
 """Explain a missing querier: it may be in another VLAN, or behind a trunk whose far end is unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from _mcast.text import join_names

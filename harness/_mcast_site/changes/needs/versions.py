@@ -1,7 +1,5 @@
 """Resolve the versions of a site, such as OLD and NEW, into states that share their names and cables."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface

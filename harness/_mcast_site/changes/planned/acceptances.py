@@ -1,7 +1,5 @@
 """Find the losses of connectivity that are the purpose of a fix, and that ``rehearse`` must accept."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from _mcast.engine.batch.coordinator import Batch

@@ -1,7 +1,5 @@
 """Apply the edits of a fix to the files of its site."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

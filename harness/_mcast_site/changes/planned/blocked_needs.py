@@ -1,7 +1,5 @@
 """Open a firewall for the other needs of a cluster that are blocked by the same rule as corosync."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple

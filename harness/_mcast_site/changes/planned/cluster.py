@@ -1,7 +1,5 @@
 """Edit the copies of corosync.conf in place, and raise their ``config_version``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Describe the permanent form of a fix. The text is derived from the patches, so it cites no other line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from _mcast.text import join_names

@@ -1,7 +1,5 @@
 """The files of a site while a fix is applied to them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Make ``firewall-cmd`` commands permanent in the zone files of firewalld."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

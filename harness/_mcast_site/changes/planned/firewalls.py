@@ -1,7 +1,5 @@
 """Make firewall commands permanent in the rule files of iptables, nftables, ufw and Proxmox VE."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Sequence

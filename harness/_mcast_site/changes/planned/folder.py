@@ -1,7 +1,5 @@
 """Write a fix as a folder that ``mcast rehearse`` and ``mcast check-change`` accept as NEW."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from dataclasses import dataclass, replace

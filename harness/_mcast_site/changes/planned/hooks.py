@@ -1,7 +1,5 @@
 """Edit the hooks that would restore a fault when their interface comes up again."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ No file format has a writer. Instead, small text edits are tried until the parse
 no other difference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from ipaddress import ip_address, ip_interface

@@ -1,7 +1,5 @@
 """Propose edits of a host's network file that may produce a setting. The caller parses each proposal."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from ipaddress import ip_interface

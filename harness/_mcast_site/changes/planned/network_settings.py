@@ -1,7 +1,5 @@
 """The settings of a host's interfaces: those that its files specify, and those that commands change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
 from typing import NamedTuple

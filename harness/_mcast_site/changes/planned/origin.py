@@ -3,8 +3,6 @@
 The import names these files in comments at the end of the scenario, each with a checksum.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

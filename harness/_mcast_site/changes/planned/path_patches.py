@@ -1,7 +1,5 @@
 """Propose patches for broken paths that no peer shows how to repair. The caller must test them."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Propose edits that give a node's network and firewall files the lines on which its peers agree."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ The peers of a node's port lead to the same card of the other nodes. The peer of
 switches is the other end of the link.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import permutations
 from typing import NamedTuple

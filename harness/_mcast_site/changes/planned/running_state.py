@@ -1,7 +1,5 @@
 """Plan the commands that return a running host to the state that its files already specify."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from ipaddress import IPv4Network, IPv6Network, ip_network

@@ -1,7 +1,5 @@
 """Test the commands of a fix on the original configuration of their switch."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import replace

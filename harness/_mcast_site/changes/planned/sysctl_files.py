@@ -1,7 +1,5 @@
 """Make the value of a sysctl permanent."""
 
-from __future__ import annotations
-
 from _mcast_site.ingest.host_systems import host_system
 from _mcast_site.model.host_files import HostFile, startup_commands
 from _mcast_site.model.scripts.kernel_commands import KernelCommand

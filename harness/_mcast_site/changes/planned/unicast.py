@@ -1,7 +1,5 @@
 """Change the cluster configuration from multicast to a unicast transport."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast.config.cluster import ClusterConfig, Program, Transport

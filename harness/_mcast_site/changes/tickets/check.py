@@ -1,7 +1,5 @@
 """Reads the commands of a change, and checks its final state, its steps and its rollback."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -4,8 +4,6 @@ Both versions of an edited configuration are passed to the usual check under tem
 the result are then translated to the lines of the ticket and of the running configuration.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import fields, is_dataclass, replace

@@ -1,7 +1,5 @@
 """The report for a change that is given as commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, fields
 from functools import cached_property

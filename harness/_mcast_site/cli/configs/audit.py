@@ -1,7 +1,5 @@
 """``mcast audit``: simulate each single failure, and report those that stall, split or fence a cluster."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

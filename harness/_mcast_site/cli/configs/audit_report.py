@@ -1,7 +1,5 @@
 """Format the result of ``mcast audit`` as text, JSON data or HTML."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The Markdown, JUnit and HTML reports of ``mcast check-change`` and ``mcast rehearse``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial

@@ -1,12 +1,9 @@
 """The options that ``mcast check-change`` and ``mcast rehearse`` share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Generic, TypeVar
 
 import click
 
@@ -15,8 +12,6 @@ from _mcast.errors import ArgumentError
 from _mcast.output import OutputKind, check_output, write_output
 from ..shared.site_options import site_options
 
-_F = TypeVar("_F", bound=Callable[..., object])
-_Result = TypeVar("_Result")
 _OPTIONS = (
     click.option(
         "--accept",
@@ -51,7 +46,7 @@ _OPTIONS = (
 )
 
 
-def change_options(command: _F) -> _F:
+def change_options[F: Callable[..., object]](command: F) -> F:
     """Add the site options, and the options for accepted findings and for reports."""
     for option in reversed(_OPTIONS):
         command = option(command)
@@ -61,20 +56,20 @@ def change_options(command: _F) -> _F:
 
 
 @dataclass(frozen=True)
-class ReportFile(Generic[_Result]):
+class ReportFile[Result]:
     """A requested report file, with the option that names it and the function that formats it."""
 
     option: str
     path: Path
     kind: OutputKind
-    format: Callable[[_Result], str]
+    format: Callable[[Result], str]
 
-    def write(self, result: _Result) -> None:
+    def write(self, result: Result) -> None:
         """Write the report of a result. Raises HostError."""
         write_output(self.path, self.format(result), self.kind, option=self.option)
 
 
-def check_reports(reports: Sequence[ReportFile[_Result]], inputs: Sequence[Path]) -> None:
+def check_reports[Result](reports: Sequence[ReportFile[Result]], inputs: Sequence[Path]) -> None:
     """Raise UsageError or HostError unless all reports can be written."""
     if len({report.path.resolve() for report in reports}) < len(reports):
         raise click.UsageError("two reports have the same file name; give each report its own file")

@@ -1,7 +1,5 @@
 """``mcast check-change``: check a configuration change before it is rolled out."""
 
-from __future__ import annotations
-
 import json
 import sys
 from functools import partial

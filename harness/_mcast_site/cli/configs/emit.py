@@ -1,7 +1,5 @@
 """``mcast emit``: print the configuration commands for a scenario's switch settings."""
 
-from __future__ import annotations
-
 import json
 
 import click

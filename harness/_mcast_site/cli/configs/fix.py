@@ -1,7 +1,5 @@
 """``mcast fix``: find the smallest changes that fix a network, and verify the best one in a lab."""
 
-from __future__ import annotations
-
 import json
 import sys
 import time

@@ -1,7 +1,5 @@
 """The input of ``mcast fix`` and ``mcast audit``: a scenario, or configuration files to import."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager

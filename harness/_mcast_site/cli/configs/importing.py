@@ -1,7 +1,5 @@
 """``mcast import``: generate a scenario from switch, host and cluster configurations."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator

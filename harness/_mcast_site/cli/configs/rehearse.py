@@ -1,7 +1,5 @@
 """``mcast rehearse``: perform a rollout in a replica of the site, and print its runbook."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator, Sequence

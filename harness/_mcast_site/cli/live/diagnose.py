@@ -1,7 +1,5 @@
 """``mcast diagnose``: find the cause of a fault, reproduce the fault, and suggest a fix."""
 
-from __future__ import annotations
-
 import gc
 import json
 import sys

@@ -3,8 +3,6 @@
 Each subcommand passes all arguments to its tool and exits with the tool's status.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 
 import click

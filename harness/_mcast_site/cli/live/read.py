@@ -1,7 +1,5 @@
 """``mcast read``: extract facts from pasted command output, and list likely causes with checks and fixes."""
 
-from __future__ import annotations
-
 import gc
 import json
 import os

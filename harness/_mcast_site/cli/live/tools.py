@@ -1,7 +1,5 @@
 """``mcast tools``: bundle the probe tools into a single file that runs on cluster nodes."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

@@ -1,9 +1,7 @@
 """The options that describe a site. Each command selects those that apply to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -14,7 +12,6 @@ from _mcast_site.model.flows import SYNTAX
 from _mcast_site.model.host_settings.tools import TOOL_CHOICES
 from _mcast_site.site_options import FLAGS, MULTICAST_STATES
 
-_F = TypeVar("_F", bound=Callable[..., object])
 _NEED_SYNTAX = "tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]"
 _MULTICAST_HELP = (
     f"Diagnose this multicast flow, specified as {SYNTAX}. Put an IPv6 group in brackets. The option "
@@ -63,10 +60,10 @@ _SETTINGS: dict[str, dict[str, Any]] = {
 }
 
 
-def site_options(*names: str) -> Callable[[_F], _F]:
+def site_options[F: Callable[..., object]](*names: str) -> Callable[[F], F]:
     """Return a decorator that adds the options for some fields of ``SiteOptions`` to a command."""
 
-    def add_options(command: _F) -> _F:
+    def add_options(command: F) -> F:
         for name in reversed(names):
             command = click.option(FLAGS[name], name, **_SETTINGS[name])(command)
         return command
@@ -74,7 +71,7 @@ def site_options(*names: str) -> Callable[[_F], _F]:
     return add_options
 
 
-def diagnosed_flow_option(*, has_needs: bool) -> Callable[[_F], _F]:
+def diagnosed_flow_option[F: Callable[..., object]](*, has_needs: bool) -> Callable[[F], F]:
     """Return the ``--flow`` option of a diagnosis, which names multicast and, with ``has_needs``, needs."""
     text = (
         f"{_MULTICAST_HELP} A flow specified as {_NEED_SYNTAX} adds a need." if has_needs else _MULTICAST_HELP

@@ -1,7 +1,5 @@
 """The ``--write-fix`` option of ``mcast diagnose`` and ``mcast fix``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The show commands whose output tells the state after a change from the state before it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from _mcast_site.ingest.configs.base.line_coverage import Clause

@@ -1,7 +1,5 @@
 """The dialect of Cisco IOS, NX-OS and Arista EOS."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 

@@ -5,8 +5,6 @@ last. A packet that both versions permit is therefore permitted after every comm
 that moves, because a device does not accept the same entry twice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise

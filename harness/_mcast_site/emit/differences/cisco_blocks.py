@@ -1,7 +1,5 @@
 """Compares the lines of a block on Cisco IOS, NX-OS and Arista EOS, and writes the commands for them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

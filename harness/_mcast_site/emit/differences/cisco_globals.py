@@ -4,8 +4,6 @@ A definition, such as a VLAN or an access list, is created before the interfaces
 after they have stopped referring to it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

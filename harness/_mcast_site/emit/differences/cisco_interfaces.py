@@ -1,7 +1,5 @@
 """Writes the commands for the interfaces and port channels of Cisco IOS, NX-OS and Arista EOS."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The dialect of Junos, for configurations in either notation."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 

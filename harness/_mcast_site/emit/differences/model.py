@@ -1,11 +1,9 @@
 """The types that the dialects share: versions of a configuration, edits and scripts."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from _mcast_site.ingest.configs.read import Configuration
 from _mcast_site.ingest.outputs.base.text import Line
@@ -13,7 +11,6 @@ from _mcast_site.ingest.tickets.editor import Command, Editor, Entry
 from _mcast_site.model.devices import Device
 from ..effects import EffectTable
 
-_E = TypeVar("_E", bound=Editor)
 Setting = tuple[str, ...]
 """A line of a configuration, after the headers of the blocks that enclose it."""
 ALL_LINKS = "all links"
@@ -107,7 +104,7 @@ class Script:
         return tuple(line for stage in self.stages for line in stage.lines)
 
 
-class CommandDialect(ABC, Generic[_E]):
+class CommandDialect[E: Editor](ABC):
     """The commands of a platform family. ``orders`` is the number of orders in which it can write them."""
 
     orders = 1
@@ -125,14 +122,14 @@ class CommandDialect(ABC, Generic[_E]):
         """The name of the platform's file in ``platforms/``."""
 
     @abstractmethod
-    def open(self, lines: Sequence[Line], other: Sequence[Line] = ()) -> _E:
+    def open(self, lines: Sequence[Line], other: Sequence[Line] = ()) -> E:
         """Return an editor that also knows the ports and modes in the lines of another version."""
 
-    def normalise(self, editor: _E, configuration: Configuration) -> None:
+    def normalise(self, editor: E, configuration: Configuration) -> None:  # noqa: B027  optional
         """Rewrite the settings that a file can express in several ways, as the device would save them."""
 
     @abstractmethod
-    def sections(self, editor: _E) -> dict[ShownSection, list[Setting]]:
+    def sections(self, editor: E) -> dict[ShownSection, list[Setting]]:
         """Return the settings that are not defaults. They are sorted unless their order matters."""
 
     @abstractmethod
@@ -144,7 +141,7 @@ class CommandDialect(ABC, Generic[_E]):
         """Return the lines of ``base`` after some ports and VLANs have been taken from ``source``."""
 
     @abstractmethod
-    def write(self, draft: ChangeDraft[_E], order: int) -> list[Edit]:
+    def write(self, draft: ChangeDraft[E], order: int) -> list[Edit]:
         """Return the edits that lead to the draft's target. Raises UnwritableError."""
 
     def render(self, edits: Sequence[Edit]) -> list[str]:
@@ -152,13 +149,13 @@ class CommandDialect(ABC, Generic[_E]):
         return [edit.text for edit in edits]
 
 
-class ChangeDraft(Generic[_E]):
+class ChangeDraft[E: Editor]:
     """A change that is being written.
 
     Each edit is applied to ``editor`` at once, so that the later edits allow for its side effects.
     """
 
-    def __init__(self, dialect: CommandDialect[_E], old: Version, new: Version) -> None:
+    def __init__(self, dialect: CommandDialect[E], old: Version, new: Version) -> None:
         self.dialect, self.old, self.new = dialect, old, new
         self.editor = dialect.open(old.numbered(), new.numbered())
         self.target = dialect.open(new.numbered(), old.numbered())

@@ -4,8 +4,6 @@ The filter in ``secrets`` hides all descriptions and names, which a runbook has 
 therefore checked on its own, and counts as a secret only if it has a keyword or a token that suggests one.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast.secrets import HIDDEN, redact, redact_lines

@@ -1,7 +1,5 @@
 """Writes the commands for a RouterOS export. They select items with ``[find]``, never by their numbers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The identity, properties and quoting of the items in a RouterOS export."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

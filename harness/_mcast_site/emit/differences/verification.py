@@ -1,7 +1,5 @@
 """Applies commands to a configuration line by line, and compares the result with the intended version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Turns configurations, and switches in the middle of a rollout, into versions that a dialect can compare."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace

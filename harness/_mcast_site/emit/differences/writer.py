@@ -1,7 +1,5 @@
 """Writes a change in both directions, and withholds it unless both directions are verified."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

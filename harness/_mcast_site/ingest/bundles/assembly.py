@@ -1,7 +1,5 @@
 """Groups the input files into host snapshots and standalone files."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

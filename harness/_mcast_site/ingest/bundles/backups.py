@@ -5,8 +5,6 @@ Both keep one file per device, named after the device, and list the devices in `
 RANCID also writes the device type into a comment at the top of each file.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

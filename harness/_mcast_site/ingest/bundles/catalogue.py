@@ -1,7 +1,5 @@
 """Classifies files and commands by name, so that irrelevant files and secrets are never parsed."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """Reads the archives that ``mcast collect`` writes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Access to the bytes of an input file, whether it is on disk, in memory or compressed."""
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import io

@@ -1,7 +1,5 @@
 """Decide by its folder and content whether a file in a host's /etc takes part in the host's network."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

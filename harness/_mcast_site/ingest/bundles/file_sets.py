@@ -1,7 +1,5 @@
 """Joins the network configuration files of a host into one input, and locates each line in its own file."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ Administrators edit these files routinely. An edit is harmless if it leaves the 
 are. A file that has no row in the table is significant as a whole, and so is every script.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import NamedTuple

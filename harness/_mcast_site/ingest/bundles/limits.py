@@ -1,7 +1,5 @@
 """The limits on input bundles, and the error for input that cannot be read."""
 
-from __future__ import annotations
-
 from _mcast.errors import ExitCode, HarnessError
 
 MAX_CONFIGURATION_BYTES = 16_000_000

@@ -1,7 +1,5 @@
 """Lists the files in folders and archives. Each archive is read in a single sequential pass."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re
@@ -226,7 +224,7 @@ class Listing:
         files, reports, unread = len(self.files), len(self.sosreports), len(self.unread)
         try:
             yield
-        except (LimitError, EncodingError):
+        except LimitError, EncodingError:
             raise
         except InputFileError as error:
             while len(self.files) > files:

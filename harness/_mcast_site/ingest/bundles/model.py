@@ -1,7 +1,5 @@
 """Data types for a command's input files, each with its host and origin."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Sanitises the file and host names from a bundle, and splits paths."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -5,8 +5,6 @@ pve-firewall compiles ``cluster.fw``, ``host.fw`` and the files of the guests in
 loaded rules are evaluated, so the files matter only if the snapshot does not list those rules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -7,8 +7,6 @@ comment after an empty line, and is followed by its output. The commands and hea
 Every item of a report is read, known to be irrelevant, or listed as an assumption.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Recognise the files of Ceph, firewalld and the Proxmox VE firewall, by their names and folders."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

@@ -7,8 +7,6 @@ The output of every plugin that concerns the network or the cluster is read, kno
 as an assumption.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Assigns copies of a host's file tree, such as ``n1/etc/network/interfaces``, to their host."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Mapping

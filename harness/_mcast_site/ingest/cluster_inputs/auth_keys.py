@@ -4,8 +4,6 @@ Nodes with different keys cannot form a ring. The input does not show which key 
 common key counts as correct. Of equally common keys, the first one in the input counts as correct.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator

@@ -12,8 +12,6 @@ The first of these rules that decides selects the copy:
 The shared settings are the node list and all settings that must be equal on the nodes of a healthy cluster.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

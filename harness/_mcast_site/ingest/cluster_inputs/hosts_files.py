@@ -5,8 +5,6 @@ nodes that resolve a name differently have no common address for it. ``usual_add
 for callers that need an address even then.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

@@ -7,8 +7,6 @@
   configuration shows all of its addresses.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

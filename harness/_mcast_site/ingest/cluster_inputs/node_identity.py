@@ -10,8 +10,6 @@ Otherwise, it stays unnamed. A host belongs to the node with the same name, with
 host without such a node is matched by address, because a wrong address may be the fault under investigation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

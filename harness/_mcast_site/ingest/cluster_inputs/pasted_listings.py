@@ -12,8 +12,6 @@ the node, and if they show each cluster address with all layers down to the netw
 their files gets an assumption with the reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

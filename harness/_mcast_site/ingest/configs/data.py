@@ -1,7 +1,5 @@
 """Convert a device to plain data, omitting the settings that its configuration does not specify."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, fields
 
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, Ring

@@ -1,7 +1,5 @@
 """Converts parsed configurations of switches, hosts and clusters into facts for the diagnosis."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

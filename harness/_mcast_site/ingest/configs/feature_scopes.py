@@ -1,7 +1,5 @@
 """Parse the ports, VLANs and named lists to which the unsimulated features of a switch apply."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device

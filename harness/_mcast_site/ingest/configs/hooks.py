@@ -1,7 +1,5 @@
 """Find the hooks in the parsed network configuration of a host."""
 
-from __future__ import annotations
-
 from _mcast_site.model.scripts.startup_lines import StartupLine, parse_startup_file
 from .read import Configuration
 

@@ -1,7 +1,5 @@
 """Converts the parsed configuration of a Linux host or of a cluster into facts for the diagnosis."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ The input may contain files of several hosts, whole or partial switch configurat
 prose. The parsers receive one device at a time, without the command output and the prose.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The module of each platform family defines ``PLATFORMS``. Input that matches no 
 output, which the ``ingest.outputs`` package handles.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress

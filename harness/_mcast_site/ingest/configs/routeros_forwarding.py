@@ -1,7 +1,5 @@
 """Evaluate the firewall of a RouterOS device for the packets that it routes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Parse the static routes, routing protocols and tunnel endpoints of a switch."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from dataclasses import replace

@@ -3,8 +3,6 @@
 A boundary is only a candidate. ``read.split_devices`` parses the segments, and joins those of one device.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

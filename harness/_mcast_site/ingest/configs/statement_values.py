@@ -1,7 +1,5 @@
 """Read the values of some switch statements that the device model does not store."""
 
-from __future__ import annotations
-
 import re
 
 from .base.line_coverage import Clause

@@ -5,8 +5,6 @@ line does not count as used. Every settings key must be listed in one of this mo
 is reported with a generic reason.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

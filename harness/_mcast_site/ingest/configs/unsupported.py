@@ -1,7 +1,5 @@
 """Recognises the configuration formats that have no parser, so that a message can name them."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

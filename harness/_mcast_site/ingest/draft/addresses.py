@@ -1,7 +1,5 @@
 """Determines the cluster's subnet and the addresses in use, and assigns addresses to the remaining nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Determines the VLAN that a node would be in on each of its candidate switch ports."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields, replace
 
 from _mcast_site.model.cabling import Cabling, Candidate

@@ -4,8 +4,6 @@ Neighbour tables and port descriptions determine where each member link ends. Mi
 the switch are reported, because a bond without a matching LAG loses frames.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

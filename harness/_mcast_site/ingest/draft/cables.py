@@ -1,7 +1,5 @@
 """Pairs the ports at the two ends of each link between switches."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 This module reads only the cluster and host configurations. ``extra_interfaces`` finds the switch ports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network

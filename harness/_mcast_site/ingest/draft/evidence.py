@@ -1,7 +1,5 @@
 """Data from the command output that accompanies configurations: neighbour tables and host firewalls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -4,8 +4,6 @@ A guess never adds redundancy. An interface whose switch is unknown is connected
 already depends on, and the guess is reported as an assumption.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Give the switches of a scenario the behaviour under which a fault appears."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 

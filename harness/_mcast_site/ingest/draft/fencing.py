@@ -1,7 +1,5 @@
 """Decide whether a cluster runs Proxmox VE, and guess its fencing policy. corosync.conf states neither."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from enum import Enum
 

@@ -3,8 +3,6 @@
 The guesses cover the VLAN, the links between devices, and devices that have no configuration file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from ipaddress import IPv4Network
 from itertools import islice

@@ -1,7 +1,5 @@
 """Describe the interfaces of a draft to ``place_cards``, and return its result for each interface."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network

@@ -1,7 +1,5 @@
 """Describes the links between switches without port names, and reports trunks that lack a VLAN."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 

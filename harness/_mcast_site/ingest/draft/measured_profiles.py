@@ -5,8 +5,6 @@ line instead of a default. Such a value must not apply to another VLAN, or after
 The draft therefore specifies the platform's default wherever the configuration leaves such a setting open.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace

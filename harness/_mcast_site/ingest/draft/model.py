@@ -1,7 +1,5 @@
 """The data model of a draft scenario, in which each item records the input that it was derived from."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Derives node MTUs from the host configurations and port MTUs from the switch configurations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ configured, and the planner derives the broadcast domains. Anything that the inp
 and marked as a guess in the draft.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network
@@ -230,7 +228,7 @@ class _Placement:
         detected = choose_vlan(self._cabling, hosts, nodes, set(filter(None, vlans)))
         if len(self._networks) < 2 or vlan_by_address(self._devices, hosts, nodes) is not None:
             return detected
-        requests = map(self._requests, self._networks, (None, *vlans))
+        requests = map(self._requests, self._networks, (None, *vlans), strict=False)
         first, *others = (list(ports.values()) for ports in self._place(list(requests)))
         is_named = [any(ports.is_named for ports in network) for network in (first, *others)]
         vlan = first[0].vlan

@@ -4,8 +4,6 @@ Without a cluster configuration, the nodes are inferred from the switch ports an
 files.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Reports the corosync links that an imported scenario lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode

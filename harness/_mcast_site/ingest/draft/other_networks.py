@@ -1,7 +1,5 @@
 """The parts of a draft that belong to a cluster's additional links and to its quorum device."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -4,8 +4,6 @@ The output must be removed before the configuration is parsed, because lines suc
 detected ...`` look like settings.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

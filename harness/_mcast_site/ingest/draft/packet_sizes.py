@@ -1,7 +1,5 @@
 """Makes a draft scenario send the cluster's largest packets if an MTU on their path can drop them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any

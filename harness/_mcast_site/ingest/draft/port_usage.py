@@ -1,7 +1,5 @@
 """Switch port usage: the VLANs that a port forwards, and whether a device is connected to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

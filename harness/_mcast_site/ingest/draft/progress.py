@@ -3,8 +3,6 @@
 The draft's assumptions are derived from these results.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

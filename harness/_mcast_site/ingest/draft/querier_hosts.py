@@ -1,7 +1,5 @@
 """Finds the Linux bridges that run a querier for the cluster's VLAN on hosts that are not cluster nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Adds a cluster's qnetd host to a draft, with a placeholder router if the host is in another subnet."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network

@@ -1,7 +1,5 @@
 """Removes secrets from the configuration text that is quoted in draft scenarios and line listings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Changes that turn a draft into a valid scenario. Each change is recorded as an assumption."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

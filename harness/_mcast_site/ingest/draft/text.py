@@ -1,7 +1,5 @@
 """Writes a draft as a scenario file."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

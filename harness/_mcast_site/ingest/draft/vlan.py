@@ -1,7 +1,5 @@
 """Detects the cluster's VLAN and records the reason for the choice."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ bridge affects the cluster. Uplinks usually allow every VLAN, so the draft inclu
 each set of equivalent VLANs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from ipaddress import ip_address
 

@@ -3,8 +3,6 @@
 No observed symptom has tested such a scenario, so a run counts these assumptions even outside strict mode.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Compile the firewall of a node from the files and listings of all its tools."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface

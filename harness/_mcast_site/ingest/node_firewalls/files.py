@@ -1,7 +1,5 @@
 """The input from which a firewall results."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from _mcast.assumptions import Assumption

@@ -1,7 +1,5 @@
 """Evaluate packets in the complete firewall of a node."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

@@ -3,8 +3,6 @@
 Each command replaces whole tables in one transaction. Other tables and tracked connections are not affected.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

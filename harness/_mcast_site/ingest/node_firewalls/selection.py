@@ -1,7 +1,5 @@
 """Assign the firewall files and listings of a site to its nodes."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Passes configurations found in pasted text to the parsers that ``mcast import`` uses."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Read a whole log file as a stream, in linear time and bounded memory."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, deque
 from collections.abc import Iterator, Mapping

@@ -7,8 +7,6 @@ No parser reads the output of an unknown command. No input causes an error. Unre
 their line numbers.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -533,7 +531,7 @@ def _json_end(lines: Sequence[Line], at: int) -> int:
     text = "\n".join(line.text for line in lines[at:])
     try:
         _, end = json.JSONDecoder().raw_decode(text.lstrip())
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return 0
     end += len(text) - len(text.lstrip())
     return at + text.count("\n", 0, end) + 1

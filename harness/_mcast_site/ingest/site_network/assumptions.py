@@ -1,7 +1,5 @@
 """List the guessed cables of a site's layout, and the switch settings that its network ignores."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 

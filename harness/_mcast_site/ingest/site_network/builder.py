@@ -4,8 +4,6 @@ The builder copies settings and never evaluates them: the planner decides which 
 link whose port is unknown gets a matching port, which accepts whatever its peer sends.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace

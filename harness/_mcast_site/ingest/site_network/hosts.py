@@ -1,7 +1,5 @@
 """A host as a sender and receiver of packets: its addresses, routes and physical links."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property

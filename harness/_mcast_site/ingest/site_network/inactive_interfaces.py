@@ -1,7 +1,5 @@
 """Find the interfaces of a host that pass no frames, because they are down or are never brought up."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device, State

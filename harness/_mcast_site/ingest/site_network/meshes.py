@@ -4,8 +4,6 @@ No file states such cables, so they are inferred from host configurations that m
 switch. A card is never part of a mesh if any version of the site connects it to a known switch port.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import combinations
 

@@ -1,7 +1,5 @@
 """Find the queriers whose queries reach the hosts of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 
 from _mcast_site.model.port_index import member_vlans

@@ -1,19 +1,13 @@
 """A switch whose ports and VLANs can come from different versions of its configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TypeVar
 
 from _mcast_site.ingest.configs.routeros_forwarding import RouterOsForwarding
 from _mcast_site.model.devices import Device, Feature, Port, vlan_subject
 from _mcast_site.model.port_index import PortIndex
 from ..configs.read import Configuration
-
-_K = TypeVar("_K")
-_V = TypeVar("_V")
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -131,7 +125,7 @@ def _with_vlan(feature: Feature, source: Feature, vlan: int) -> Feature:
     return replace(feature, vlans=vlans)
 
 
-def _copy_entry(target: dict[_K, _V], source: Mapping[_K, _V], key: _K) -> None:
+def _copy_entry[K, V](target: dict[K, V], source: Mapping[K, V], key: K) -> None:
     if key in source:
         target[key] = source[key]
     else:

@@ -4,8 +4,6 @@ A card for which ``place_cards`` finds no port gets a *matching port*, which acc
 MTU. That port is in the VLAN of the other hosts in the card's subnet, or else on a stand-in switch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv6Interface

@@ -1,7 +1,5 @@
 """Applies configuration commands to a Cisco IOS, NX-OS or Arista EOS configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The entries of access lists on Cisco IOS, NX-OS and Arista EOS, and their sequence numbers."""
 
-from __future__ import annotations
-
 import re
 
 from .editor import Entry

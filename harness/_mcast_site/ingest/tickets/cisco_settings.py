@@ -1,7 +1,5 @@
 """Edits the single settings and the access lists of a Cisco IOS, NX-OS or Arista EOS configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

@@ -3,8 +3,6 @@
 All patterns match at the start of a command whose abbreviations have been expanded.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

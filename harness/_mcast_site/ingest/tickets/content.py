@@ -1,7 +1,5 @@
 """Distinguishes a list of commands from a complete configuration."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

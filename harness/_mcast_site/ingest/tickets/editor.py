@@ -1,7 +1,5 @@
 """The base class for editing a saved configuration, which records the commands that changed each line."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Applies configuration commands to a Junos configuration in either notation."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace

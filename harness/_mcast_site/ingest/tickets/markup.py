@@ -1,7 +1,5 @@
 """Recognises the text around the commands of a ticket: list markers, prompts, headings, prose and output."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Splits a ticket into the commands for each device, and gives every other line a status."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Applies commands to a RouterOS export."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

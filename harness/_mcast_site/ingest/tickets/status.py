@@ -1,7 +1,5 @@
 """The status of each line of a ticket."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

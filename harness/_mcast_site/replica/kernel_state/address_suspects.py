@@ -1,7 +1,5 @@
 """Finds the suspects among the addresses and routes of a host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

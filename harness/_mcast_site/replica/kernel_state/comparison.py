@@ -1,7 +1,5 @@
 """Compares a host with its peers, whose interfaces can have other names."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

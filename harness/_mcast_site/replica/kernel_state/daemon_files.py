@@ -1,7 +1,5 @@
 """Restores the files that corosync and keepalived read, without secrets and without unsafe settings."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import re

@@ -1,7 +1,5 @@
 """The rule sets and daemon files of a host, and the suspects in them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

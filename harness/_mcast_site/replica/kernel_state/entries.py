@@ -1,7 +1,5 @@
 """Restores static neighbours, static forwarding entries, IPsec policies and traffic control."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,13 +1,10 @@
 """Finds the settings in a host's daemon files that differ from those of most peers."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
-from typing import TypeVar
 
 from _mcast.config.rule_files import count_open_braces
 from _mcast_site.ingest.bundles import Member
@@ -15,7 +12,6 @@ from _mcast_site.model.firewall import block_range
 from .daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED, find_source, link_names, resolve_name
 from .model import DeviceChange, HostState, LineEdit, StateClass, Suspect
 
-_Value = TypeVar("_Value", bound=Hashable)
 _Key = tuple[str, ...]
 _PER_NODE = re.compile(
     r"\bbindnetaddr$|^totem nodeid$|\b(?:state|priority|router_id|interface|(?:mcast|unicast)_src_ip)$"
@@ -102,7 +98,7 @@ def _suspect(
     )
 
 
-def _outvoting_peer(host_value: _Value, peer_values: Mapping[str, _Value]) -> str:
+def _outvoting_peer[Value: Hashable](host_value: Value, peer_values: Mapping[str, Value]) -> str:
     """Return a peer with another value that at least as many nodes have, or "" if there is no such peer."""
     votes = Counter([host_value, *peer_values.values()])
     votes_by_peer = {}

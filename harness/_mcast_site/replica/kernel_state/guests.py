@@ -1,7 +1,5 @@
 """Finds the recorded hosts that are guests of other recorded hosts, and their ports on the hypervisors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple

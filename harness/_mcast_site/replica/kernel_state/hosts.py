@@ -1,12 +1,9 @@
 """Translates the snapshots of hosts into the commands that restore them, and the settings to suspect."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
-from typing import TypeVar
 
 from _mcast.config.linux_commands import find_rejection
 from _mcast_site.ingest.bundles.model import Inputs, Member, Snapshot
@@ -26,7 +23,6 @@ from .stand_ins import stand_in_files, stand_in_host
 from .suspects import find_suspects
 from .sysctls import dad_steps, read_sysctls, sysctl_steps
 
-_Item = TypeVar("_Item")
 _Addresses = Mapping[str, Sequence[IPv4Address | IPv6Address]]
 _ESSENTIAL = frozenset({"routes", "bridge VLANs"})
 """The classes of state in which a host is unlikely to have the defaults."""
@@ -249,7 +245,7 @@ def _state(
     )
 
 
-def _without_duplicates(items: Iterable[_Item]) -> tuple[_Item, ...]:
+def _without_duplicates[Item](items: Iterable[Item]) -> tuple[Item, ...]:
     return tuple(dict.fromkeys(items))
 
 

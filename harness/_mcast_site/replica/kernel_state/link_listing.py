@@ -1,7 +1,5 @@
 """Combines the listings of the interfaces, addresses and bridge VLANs of a host."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

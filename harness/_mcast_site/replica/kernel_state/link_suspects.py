@@ -1,7 +1,5 @@
 """Finds the suspects among the interfaces of a host."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator
 from itertools import product

@@ -1,7 +1,5 @@
 """Selects the interfaces that a replica needs, and generates the commands that create and configure them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv6Address

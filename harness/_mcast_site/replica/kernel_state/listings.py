@@ -1,12 +1,9 @@
 """Finds the listings of a host, and records the state that a replica does not restore from them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.config.linux_commands import LinuxCommand, command
@@ -18,8 +15,6 @@ from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.ingest.outputs.hosts.iproute2.syntax import ListingParsers, ListingRecord
 from .model import RestoreStep, StateClass
 
-_T = TypeVar("_T")
-_I = TypeVar("_I", bound=ListingRecord)
 _MAX_UNREADABLE_WORDS = 6
 _UNSET = frozenset({"", "0", "0x0", "off", "none"})
 
@@ -138,16 +133,18 @@ class Recording:
                 rows.append(Row(words=_words(text), file=member.name, line=1))
         return rows
 
-    def records(
-        self, listing: ListingParsers[_I], pattern: str, subject: str = "", *, title: str = ""
-    ) -> list[tuple[_I, Row]] | None:
+    def records[Item: ListingRecord](
+        self, listing: ListingParsers[Item], pattern: str, subject: str = "", *, title: str = ""
+    ) -> list[tuple[Item, Row]] | None:
         """Like ``rows``, but parse a listing of iproute2. Each record comes with a row that quotes it.
 
         An assumption is recorded for each line that is neither a part of a record nor the ``title``.
         """
         return self._first(pattern, subject, lambda member: self._parse(member, listing, title))
 
-    def _parse(self, member: Member, listing: ListingParsers[_I], title: str) -> list[tuple[_I, Row]] | None:
+    def _parse[Item: ListingRecord](
+        self, member: Member, listing: ListingParsers[Item], title: str
+    ) -> list[tuple[Item, Row]] | None:
         """Parse the text or the JSON of one listing. Return None if it is corrupt."""
         content = self._content(member)
         if content is None:
@@ -156,9 +153,9 @@ class Recording:
             return self._parse_text(content, member.name, listing, title)
         return [_with_row(item, member.name, line=1) for item in listing.from_json(content)]
 
-    def _parse_text(
-        self, content: str, file: str, listing: ListingParsers[_I], title: str
-    ) -> list[tuple[_I, Row]]:
+    def _parse_text[Item: ListingRecord](
+        self, content: str, file: str, listing: ListingParsers[Item], title: str
+    ) -> list[tuple[Item, Row]]:
         """Parse the text of a listing, and record an assumption for each line that no item covers."""
         lines = []
         for number, raw_line in enumerate(content.split("\n"), 1):
@@ -175,7 +172,7 @@ class Recording:
                 self.note(row, "the replica does not have the state in this unreadable line")
         return [_with_row(item, file, line=item.lines[0].number) for item in items]
 
-    def _first(self, pattern: str, subject: str, read: Callable[[Member], _T | None]) -> _T | None:
+    def _first[T](self, pattern: str, subject: str, read: Callable[[Member], T | None]) -> T | None:
         """Read the first usable listing that matches. Without one, record the ``subject`` as missing."""
         for member in self.find(pattern):
             content = read(member)
@@ -195,7 +192,7 @@ class Recording:
             objects = json.loads(member.text())
             if isinstance(objects, list) and all(isinstance(item, dict) for item in objects):
                 return objects
-        except (InputFileError, ValueError, RecursionError):
+        except InputFileError, ValueError, RecursionError:
             pass
         self.note(
             Row(words=(), file=member.name, line=0),
@@ -204,7 +201,7 @@ class Recording:
         return None
 
 
-def _with_row(item: _I, file: str, line: int) -> tuple[_I, Row]:
+def _with_row[Item: ListingRecord](item: Item, file: str, line: int) -> tuple[Item, Row]:
     """Return an item together with a row that quotes it."""
     return item, Row(words=_words(str(item)), file=file, line=line)
 

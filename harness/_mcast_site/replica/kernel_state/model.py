@@ -1,7 +1,5 @@
 """The recorded state of a Linux host as commands that restore it, and the changes that can be tried on it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, StrEnum, auto

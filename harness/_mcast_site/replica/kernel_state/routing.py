@@ -5,8 +5,6 @@ address or a link then has the same effect as on the host. The other routes are 
 routes, and the derived routes that the host lacks are deleted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

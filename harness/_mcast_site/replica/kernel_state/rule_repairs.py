@@ -1,7 +1,5 @@
 """Selects the changes that let failing paths pass a firewall rule, in the rule's own chain and tool."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

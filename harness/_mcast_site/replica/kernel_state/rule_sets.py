@@ -1,7 +1,5 @@
 """Converts the firewall listings of a host to documents that ipset, iptables-restore and nft can load."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace

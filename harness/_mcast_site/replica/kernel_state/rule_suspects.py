@@ -1,7 +1,5 @@
 """Finds the firewall rules and policies that could stop packets, and the edits that disable them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

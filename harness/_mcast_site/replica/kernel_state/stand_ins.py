@@ -5,8 +5,6 @@ settings on which all nodes must agree are copied from a recorded host, the *mod
 the MTU, the prefix length, and the files that corosync reads.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

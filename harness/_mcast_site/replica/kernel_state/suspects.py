@@ -4,8 +4,6 @@ A setting on which a healthy host can depend, such as an MTU, is reset to the va
 settings are reset to the default, and a peer's unusual value is not copied, because it may be the fault.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Restores the kernel settings of a network namespace."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

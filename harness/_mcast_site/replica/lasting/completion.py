@@ -1,7 +1,5 @@
 """Adds the lasting changes to the resets and repairs that affect only the running host."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Writes the repairs for firewalld, which move an interface to the zone of the peers, or open its zone."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

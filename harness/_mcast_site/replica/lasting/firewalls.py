@@ -1,7 +1,5 @@
 """Finds the program that manages a firewall rule, and writes each repair for that program."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Combines the suspects of a node that has changed its address, and has updated only its own files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface

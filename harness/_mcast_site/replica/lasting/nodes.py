@@ -1,7 +1,5 @@
 """The recorded state and the files of a host, from which its lasting changes are derived."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Finds the lines of cluster.fw or host.fw that drop a path, and writes the rules that must precede them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace

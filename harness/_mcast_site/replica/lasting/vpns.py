@@ -1,7 +1,5 @@
 """Recognises the routes and routing rules of a VPN, which no collected file configures."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 

@@ -4,8 +4,6 @@ A shell command gets a redirection that empties a file and closes it again, so t
 status and its line number stay the same. A udev rule gets a further program.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Collection, Iterator

@@ -5,8 +5,6 @@ classifies each need, and ``weigh_gap`` classifies each gap, that is, each part 
 lab has not applied. ``docs/reference/booted-changes.md`` explains both lists of cases.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum, auto

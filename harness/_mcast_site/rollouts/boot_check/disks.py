@@ -1,7 +1,5 @@
 """Collect the files with which each host boots, before and after a change."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -1,7 +1,5 @@
 """Gather the facts about a prediction, a run and the gaps of its lab, and apply the cases of ``control``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The failures that only booted hosts show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Revise the predicted result of a change with the measurements of its booted hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 

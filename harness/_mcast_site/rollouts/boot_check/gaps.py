@@ -1,7 +1,5 @@
 """Find the differences between the booted hosts and the real ones that could reverse a result."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath

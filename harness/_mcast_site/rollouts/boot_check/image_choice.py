@@ -5,8 +5,6 @@ that order. If it is unknown, a change to /etc/sysctl.conf is unverified, becaus
 only through a link in /etc/sysctl.d.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

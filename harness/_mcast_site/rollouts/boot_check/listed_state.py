@@ -3,8 +3,6 @@
 This finds the effects of a script that no probe measures, such as a lost bond member or a blocked DNS server.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import product

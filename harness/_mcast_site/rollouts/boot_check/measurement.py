@@ -1,7 +1,5 @@
 """Read the needs, the boot errors and the state of the hosts from the records of a boot scenario."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Let udev name the cards of a booted host, if its .link files pin their names to their MAC addresses."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable, Mapping, Sequence

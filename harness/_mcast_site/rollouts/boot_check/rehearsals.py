@@ -1,7 +1,5 @@
 """Combine booted hosts with the rehearsal of a rollout, whose replica does not execute the hosts' files."""
 
-from __future__ import annotations
-
 from dataclasses import fields, replace
 
 from _mcast.assumptions import AssumptionCode

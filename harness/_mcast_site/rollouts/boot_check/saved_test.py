@@ -1,7 +1,5 @@
 """Save a boot scenario with the files of its hosts, without their secrets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path

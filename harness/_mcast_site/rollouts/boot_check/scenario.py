@@ -1,7 +1,5 @@
 """Write the scenario that boots OLD, installs NEW, reloads, reboots and reloads again."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The shell scripts that install a change on a booted host, reload it and list its state."""
 
-from __future__ import annotations
-
 import shlex
 
 from _mcast_site.ingest.configs.linux.running_state import SHAPERS

@@ -1,7 +1,5 @@
 """Compare the two boots of each host, and report the differences that no probe tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -5,8 +5,6 @@ run if such a command uses its variable. A changed unit counts as skipped if its
 condition fails in the lab.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import AssumptionCode

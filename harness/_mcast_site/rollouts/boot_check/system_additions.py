@@ -10,8 +10,6 @@ The firewall's rules are appended to INPUT and OUTPUT after the network has star
 after 10 s. Established connections therefore also pass any later rules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Boot the hosts of a site, and add the findings to the predicted result of a change."""
 
-from __future__ import annotations
-
 import math
 import tempfile
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Predict the instructions that lead from one version of a site to another, without rehearsing them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 

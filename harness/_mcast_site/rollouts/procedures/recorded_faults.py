@@ -1,7 +1,5 @@
 """Find the recorded state that each live command of a fix corrects, if no parsed configuration has it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 A host keeps these values until its network tool applies other files.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import chain

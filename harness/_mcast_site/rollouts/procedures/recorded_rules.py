@@ -1,7 +1,5 @@
 """Find the running firewall rules that a hook discards when a step reloads the network of its host."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 

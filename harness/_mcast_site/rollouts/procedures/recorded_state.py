@@ -4,8 +4,6 @@ No parsed network configuration contains the kernel settings and the policy rout
 commands of a fix change them. The archives also show the state of the interfaces and of corosync.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING

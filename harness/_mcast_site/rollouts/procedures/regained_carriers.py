@@ -1,10 +1,8 @@
 """Build a host from its files if a change enables its switch port, because its archive shows no carrier."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from _mcast.errors import HarnessError
 from _mcast_site.changes.needs.running_state import cards_without_carrier, hosts_that_regain_carrier
@@ -20,12 +18,9 @@ class _Change(Protocol):
     def new(self) -> Site: ...
 
 
-_Inputs = TypeVar("_Inputs", bound=_Change)
-
-
-def parse_with_regained_carriers(
-    parse: Callable[[Collection[str]], _Inputs],
-) -> tuple[_Inputs, set[str]]:
+def parse_with_regained_carriers[Inputs: _Change](
+    parse: Callable[[Collection[str]], Inputs],
+) -> tuple[Inputs, set[str]]:
     """Return the inputs, and the hosts that are built from their files because they regain a carrier.
 
     ``parse`` takes the hosts that must be built without their running state.

@@ -1,7 +1,5 @@
 """Report the needs that stay broken after a step. A loss of storage withholds the pass."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.text import join_names

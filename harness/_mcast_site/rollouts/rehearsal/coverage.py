@@ -1,7 +1,5 @@
 """Decide which parts of a change a rehearsal applies, and report the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Run the change check on NEW and on the intermediate states, before they are rehearsed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Find the new firewall tables that concern only corosync, so that a rehearsal shows their whole effect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.net.protocols.firewall.conditions import Field, RangeCondition

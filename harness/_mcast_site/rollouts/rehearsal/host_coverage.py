@@ -1,7 +1,5 @@
 """Decide whether a replica can build a host, and which changes to the host's settings it applies."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from _mcast_site.changes.change_check.line_diff import SettingChange

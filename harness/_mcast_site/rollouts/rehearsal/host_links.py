@@ -1,7 +1,5 @@
 """Translate the configuration of a host into the interfaces, bridges and routes of its replica."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Collection, Iterator
 from dataclasses import replace

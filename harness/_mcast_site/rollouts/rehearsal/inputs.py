@@ -1,7 +1,5 @@
 """Read the versions of a site that a rehearsal needs, and resolve them into states and steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

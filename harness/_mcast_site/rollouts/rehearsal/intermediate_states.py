@@ -1,7 +1,5 @@
 """Check the intermediate states from which the user's steps apply files, as NEW is checked."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The known limits of a rehearsal that can reverse a pass, as assumptions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.analysis.observations.history import History

@@ -1,7 +1,5 @@
 """Interpret the results of the lab's corosync, which may be newer than that of the site."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 from _mcast.config.cluster import ClusterConfig, Program

@@ -1,7 +1,5 @@
 """The desired interfaces and routes of a Linux host, and the commands that lead from one set to another."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

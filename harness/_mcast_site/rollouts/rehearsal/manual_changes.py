@@ -4,8 +4,6 @@ Without commands, the states between the changes are unknown. The worst of them 
 has lost what it loses in the step, and has gained nothing yet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The needs that the input does not decide, and for which a replica therefore tests only a guess."""
 
-from __future__ import annotations
-
 from _mcast.config.etc_hosts import HOSTS_FILE
 from _mcast.text import abbreviate
 from _mcast_site.changes.needs.assessment import Assessment, NeedResult, Pair

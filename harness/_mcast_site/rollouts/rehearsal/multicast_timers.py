@@ -1,7 +1,5 @@
 """The time that multicast needs to settle after a step, and the steps that affect it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

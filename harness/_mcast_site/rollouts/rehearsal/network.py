@@ -4,8 +4,6 @@ All settings come from the site's configurations through the builder. The conclu
 used here, so an error in the needs cannot make a lab pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network

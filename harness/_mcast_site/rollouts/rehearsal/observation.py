@@ -1,7 +1,5 @@
 """The state of a cluster during and after each step, as the model predicts it or as a replica shows it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import combinations

@@ -1,7 +1,5 @@
 """Predict a procedure with the other cablings that the input allows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The runbook of a rehearsal as an HTML page with a timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Choose the connection probes that show whether the needs of a cluster are met in a replica."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

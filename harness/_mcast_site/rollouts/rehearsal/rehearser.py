@@ -1,7 +1,5 @@
 """Choose the procedures to rehearse, and run them in a replica."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The result of ``mcast rehearse``: a verdict, and a runbook for each rehearsed procedure."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace

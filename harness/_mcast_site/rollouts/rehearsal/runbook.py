@@ -1,7 +1,5 @@
 """The runbook of a rehearsed procedure: its steps with their results and commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from functools import cached_property

@@ -4,8 +4,6 @@ Commands begin in the first column and are never wrapped, so that they can be pa
 follows the last step, so that the operator does not paste it together with a step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.terminal import wrap_lines

@@ -1,7 +1,5 @@
 """Write a rehearsal as an ordinary scenario."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

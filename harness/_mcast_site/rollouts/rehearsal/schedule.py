@@ -1,7 +1,5 @@
 """The times at which a rehearsal performs and checks its steps."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Compare the start of a rehearsal with the archives and the status output in OLD."""
 
-from __future__ import annotations
-
 from _mcast.assumptions import Assumption
 from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
 from _mcast_site.ingest.load import Site

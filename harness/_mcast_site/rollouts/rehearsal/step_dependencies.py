@@ -1,7 +1,5 @@
 """Report the ignored lines and vendor defaults on which only the intermediate states of a procedure rely."""
 
-from __future__ import annotations
-
 from _mcast_site.changes.change_check.line_diff import Unverified
 from _mcast_site.changes.change_check.needs_check import flooding_doubts
 from _mcast_site.changes.change_check.report import ChangeReport

@@ -1,7 +1,5 @@
 """Lay out the commands and files of a runbook as a folder, with one subfolder for each step."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Read the state in which the checks of a step would run from the records of a lab."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from _mcast.analysis.observations.history import History

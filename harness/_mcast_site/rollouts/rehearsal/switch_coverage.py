@@ -1,7 +1,5 @@
 """Find the lines of the switch configurations that a replica applies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

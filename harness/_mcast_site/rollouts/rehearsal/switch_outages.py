@@ -1,7 +1,5 @@
 """Perform the interruptions of switch commands in a lab, and report the lengths that are assumed for them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

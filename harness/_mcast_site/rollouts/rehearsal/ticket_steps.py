@@ -4,8 +4,6 @@ Consecutive commands for one switch form one step. A command also ends a step if
 it is both before and after these commands, so that the replica shows the effect of a pause there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby

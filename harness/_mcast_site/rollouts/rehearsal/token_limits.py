@@ -1,7 +1,5 @@
 """Limit the token rotations and messages of corosync, which account for most of a rehearsal's CPU time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.assumptions import AssumptionCode

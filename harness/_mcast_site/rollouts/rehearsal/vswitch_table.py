@@ -1,7 +1,5 @@
 """The desired Open vSwitch bridges of a host, and the commands that lead from one set to another."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

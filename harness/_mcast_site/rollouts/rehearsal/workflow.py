@@ -1,7 +1,5 @@
 """Rehearse a rollout from its first state to its last, and collect the limits of the result."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Find the assumptions that an audit adds, and the ignored settings that may decide a failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -3,8 +3,6 @@
 ``observe`` runs in the same process as the prediction, which may be a worker process or a Dask worker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations

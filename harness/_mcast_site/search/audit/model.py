@@ -1,7 +1,5 @@
 """Data types for the failures that an audit simulates and for its results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import IntEnum, StrEnum

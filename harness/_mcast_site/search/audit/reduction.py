@@ -1,7 +1,5 @@
 """Reduce a scenario to its network and one cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.assumptions import AssumptionCode

@@ -1,7 +1,5 @@
 """Propose remedies for a harmful failure, as advice and as changes to the scenario that can be simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from ipaddress import IPv4Network

@@ -1,7 +1,5 @@
 """Write a self-contained scenario that reproduces a finding, with its remedy as a second variant."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A return is tried if it brings up a port with a spanning tree delay. A switch is
 back to it, because it has lost its tables.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from _mcast.analysis.verdicts import phrases

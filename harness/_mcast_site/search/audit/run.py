@@ -1,7 +1,5 @@
 """Run an audit: check the baseline, simulate each failure, and test remedies for the harmful failures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace

@@ -3,8 +3,6 @@
 Changes that are already in place or that cannot have any effect are omitted.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ No candidate lets two parts of a cluster have quorum at once. In particular, non
 the expected votes, or disables ``wait_for_all`` where another option depends on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any

@@ -5,8 +5,6 @@ scenario is therefore extended until every timeout has expired, and is compared 
 A longer stall is accepted as the cost of a change only if the change prevents fencing.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 from _mcast.analysis.observations.history import History

@@ -1,7 +1,5 @@
 """Candidate changes that shorten a failover or a fail-back: the fast LACP rate, portfast and updelay."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from _mcast.plan.resolve.device_names import chassis_of, owner_of

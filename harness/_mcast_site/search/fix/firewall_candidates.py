@@ -3,8 +3,6 @@
 A packet must be accepted by every base chain in its path, so a rule is added to each chain that drops it.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

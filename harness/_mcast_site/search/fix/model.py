@@ -3,8 +3,6 @@
 A change sets one or more values in the file and has a risk level.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum, IntEnum
 

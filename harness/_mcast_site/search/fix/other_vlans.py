@@ -5,8 +5,6 @@ fix. The usual cause of harm is a new querier, because a Linux bridge that recei
 flooding in all VLANs.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

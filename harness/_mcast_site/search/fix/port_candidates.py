@@ -4,8 +4,6 @@ Only connected ports are considered. VLAN changes are proposed only for the VLAN
 for the VLAN that most nodes use on each link of a cluster.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator

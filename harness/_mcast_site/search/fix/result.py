@@ -1,7 +1,5 @@
 """The result of ``mcast fix`` for one scenario variant, with its exit code and JSON representation."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -8,8 +8,6 @@ a high risk, the next size is evaluated too. A combination that harms another VL
 a change of cluster settings that hides the fault or permits split brain.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Generator, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Side effects of a fix on traffic that is not part of the scenario and is therefore not evaluated."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode

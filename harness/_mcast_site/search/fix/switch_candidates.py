@@ -1,7 +1,5 @@
 """Candidate changes on switches and their links: snooping, queriers, resets to defaults, VLANs and MTUs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain
 

@@ -1,7 +1,5 @@
 """Candidate changes to a scenario's traffic: its groups, packet sizes and transport."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from ipaddress import IPv4Network

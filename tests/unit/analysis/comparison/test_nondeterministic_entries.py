@@ -1,7 +1,5 @@
 """The table entries that depend on a link which loses queries or reports at random."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The way of a datagram where several ways are as good: the first in the order of the file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

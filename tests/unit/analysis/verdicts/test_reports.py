@@ -1,7 +1,5 @@
 """What probe tools report, judged by records made by hand."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

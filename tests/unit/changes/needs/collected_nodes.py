@@ -1,7 +1,5 @@
 """Edits that turn the nodes of the cluster in ``three_nodes`` into unpacked archives of ``mcast collect``."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping

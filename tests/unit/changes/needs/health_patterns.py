@@ -3,8 +3,6 @@
 "-link 13/0" means that link 0 between n1 and n3 fails, and "ring" that the ring is healthy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Edits that give the cluster of three nodes its multicast, its queriers and Linux bridges."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import ip_address
 

@@ -1,7 +1,5 @@
 """A cluster whose versions share their unchanged files, so that each file is parsed only once."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import replace

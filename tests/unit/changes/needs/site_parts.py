@@ -1,7 +1,5 @@
 """Further edits of the cluster in ``three_nodes``: services, command output, archives and partial input."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 

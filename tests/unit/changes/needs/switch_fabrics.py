@@ -1,7 +1,5 @@
 """Edits that replace the single switch of ``three_nodes`` with other topologies."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from pathlib import Path

@@ -4,8 +4,6 @@ Node N has 10.0.10.1N on eno1 and 10.0.20.1N on eno2. The cards are connected to
 the VLANs 10 and 20. Corosync uses the first address, and the switch is the gateway.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 

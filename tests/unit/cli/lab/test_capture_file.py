@@ -1,7 +1,5 @@
 """``mcast capture --write`` keeps an existing file if the capture does not start."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

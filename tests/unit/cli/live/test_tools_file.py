@@ -1,9 +1,9 @@
 """The probe tools as one file: what is in it runs with the standard library alone."""
 
-from __future__ import annotations
-
+import shutil
 import subprocess
 import sys
+import zipfile
 
 import pytest
 
@@ -12,11 +12,13 @@ from _mcast.errors import ExitCode
 from _mcast_site.probes.__main__ import TOOLS
 
 pytestmark = pytest.mark.xdist_group("one file with the tools")
+NODE_PYTHON = shutil.which("python3.11", path="/usr/bin") or sys.executable
+"""The oldest Python that the file supports, if the host has it."""
 
 
 def run(file, *arguments, folder):
     """Without site-packages, without this folder, without the environment's paths."""
-    command = [sys.executable, "-I", "-S", str(file), *arguments]
+    command = [NODE_PYTHON, "-I", "-S", str(file), *arguments]
     return subprocess.run(command, capture_output=True, text=True, cwd=folder, timeout=60, check=False)
 
 
@@ -33,6 +35,16 @@ def test_every_tool_prints_help_with_only_standard_library(file, tool, tmp_path)
     ended = run(file, tool, "--help", folder=tmp_path)
     assert (ended.returncode, ended.stderr) == (0, "")
     assert tool in ended.stdout
+
+
+@pytest.mark.slow
+def test_every_module_can_be_imported_by_the_python_of_a_node(file, tmp_path):
+    with zipfile.ZipFile(file) as archive:
+        paths = [name for name in archive.namelist() if not name.endswith("__main__.py")]
+    modules = [path.removesuffix(".py").removesuffix("/__init__").replace("/", ".") for path in paths]
+    script = f"import sys; sys.path.insert(0, {str(file)!r}); import {', '.join(modules)}"
+    ended = run("-c", script, folder=tmp_path)
+    assert (ended.returncode, ended.stderr) == (0, "")
 
 
 def test_older_python_gets_version_error(file, tmp_path):

@@ -1,7 +1,5 @@
 """``mcast report merge`` never reports a failed, skipped or missing result as a pass."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import xml.etree.ElementTree as ET

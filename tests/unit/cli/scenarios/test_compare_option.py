@@ -1,7 +1,5 @@
 """``mcast run --compare``: two backends side by side at the command line."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

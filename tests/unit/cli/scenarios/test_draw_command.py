@@ -1,7 +1,5 @@
 """``mcast draw``: every format, every kind of file, and what is refused."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """``mcast run --html``: the page of what just ran, whatever became of it."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.errors import ExitCode

@@ -1,7 +1,5 @@
 """``mcast run --shard`` and ``mcast report merge``, and the errors that people make with both."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

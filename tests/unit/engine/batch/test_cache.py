@@ -1,7 +1,5 @@
 """What was answered is not asked again, and whatever happens to the cache costs time alone."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.caches import folder as folder_of

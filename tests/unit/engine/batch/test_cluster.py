@@ -1,7 +1,5 @@
 """Campaigns on a real Dask cluster: a scheduler and three workers on loopback."""
 
-from __future__ import annotations
-
 import os
 import re
 import socket

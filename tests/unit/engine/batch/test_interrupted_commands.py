@@ -1,7 +1,5 @@
 """A long command that is interrupted, and begun again."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

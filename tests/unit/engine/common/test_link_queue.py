@@ -1,7 +1,5 @@
 """One direction of a cable that holds frames: which come out, when, in which order."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from random import Random
 

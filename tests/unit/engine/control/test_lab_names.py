@@ -1,7 +1,5 @@
 """The lookup of names by prefix, and the registration of the names of persistent labs."""
 
-from __future__ import annotations
-
 import os
 import socket
 

@@ -1,7 +1,5 @@
 """What is computed runs here when it is waited for, and a lab in a process of its own."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

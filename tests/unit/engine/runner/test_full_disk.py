@@ -1,7 +1,5 @@
 """Runs that find no room: whatever cannot be written is named, also when the run is over."""
 
-from __future__ import annotations
-
 import errno
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """A refusal stands where its cause is written: the timer, else the speed."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

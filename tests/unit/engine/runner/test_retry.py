@@ -1,7 +1,5 @@
 """A run that this machine spoilt is made again in virtual time where that can be, and else alone."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Which runs are retried: never those with a crash, and those with an error only after a suspension."""
 
-from __future__ import annotations
-
 import os
 import signal
 import time

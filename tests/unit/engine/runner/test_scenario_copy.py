@@ -1,7 +1,5 @@
 """The copy of a scenario in a run folder has no secrets, and still describes the same run."""
 
-from __future__ import annotations
-
 import json
 import re
 import textwrap

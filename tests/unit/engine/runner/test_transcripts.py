@@ -1,7 +1,5 @@
 """What probe tools wrote stands in files of their own."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from _mcast.analysis.observations.model import ToolOutputLine

@@ -1,7 +1,5 @@
 """Configurations that were cut, mixed and damaged on their way: each line has its fate, and nothing fails."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A configuration is not silently read as that of another platform."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.assumptions import AssumptionCode

@@ -1,7 +1,5 @@
 """The patterns of the log rules are compiled on first use, so an invalid one does not fail on import."""
 
-from __future__ import annotations
-
 from itertools import chain
 
 from _mcast_site.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES

@@ -1,7 +1,5 @@
 """A host on a bench: virtual time, messages in, messages out, all kept with their moment."""
 
-from __future__ import annotations
-
 import random
 from ipaddress import IPv4Address
 

@@ -1,7 +1,5 @@
 """Frames for listeners: messages of hosts and queriers, and data, in both families."""
 
-from __future__ import annotations
-
 import struct
 from ipaddress import ip_address
 

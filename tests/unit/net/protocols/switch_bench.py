@@ -1,7 +1,5 @@
 """A snooping switch on a bench: virtual time, frames in, effects out, all kept with their moment."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address
 
 from _mcast.net.protocols.dialect import Dialect

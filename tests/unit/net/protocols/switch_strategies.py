@@ -1,7 +1,5 @@
 """Hypothesis strategies for the configurations of a switch and for sequences of events."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address
 
 from hypothesis import strategies as st

@@ -9,8 +9,6 @@ Each line of a trace starts with the time in seconds. G and H are groups, and a,
     9 prunes (QUERIER_KNOWN)              a change of the forwarding mode
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from ipaddress import IPv4Address

@@ -1,7 +1,5 @@
 """Forwarding decisions for groups that have members (RFC 4541 section 2.1.2)."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest

@@ -1,7 +1,5 @@
 """A host's membership part: versions, timers, suppression, and the faults that it can be given."""
 
-from __future__ import annotations
-
 import random
 from ipaddress import IPv4Address, ip_address
 

@@ -1,7 +1,5 @@
 """Hosts plugged into a snooping switch: whoever is asked and answers stays a member for ever."""
 
-from __future__ import annotations
-
 import random
 from ipaddress import IPv4Address
 

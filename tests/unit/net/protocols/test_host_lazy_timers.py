@@ -1,7 +1,5 @@
 """A host that wakes only to send produces the same messages as a host that wakes at every deadline."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

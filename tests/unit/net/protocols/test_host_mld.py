@@ -1,7 +1,5 @@
 """A host's membership part in MLD: what differs from IGMP. The rest is told in test_host.py."""
 
-from __future__ import annotations
-
 import random
 from ipaddress import IPv4Address, IPv6Address
 

@@ -1,7 +1,5 @@
 """A host's fast path for a repeated query has the same effects as the full processing."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """IGMP and MLD reach the same state after the same sequence of events."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import fields, is_dataclass
 from ipaddress import IPv4Address, IPv6Address, ip_address

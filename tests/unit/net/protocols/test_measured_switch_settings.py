@@ -1,7 +1,5 @@
 """The settings for behaviour that was measured on the Linux bridge and Open vSwitch, and is in no RFC."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 

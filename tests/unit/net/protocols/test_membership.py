@@ -1,7 +1,5 @@
 """The member table against RFC 9776 section 6: its tables line by line, and a plain reading of its text."""
 
-from __future__ import annotations
-
 import math
 from ipaddress import IPv4Address
 

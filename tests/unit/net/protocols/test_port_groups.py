@@ -1,7 +1,5 @@
 """What is settled for single ports: groups entered by hand, groups refused, and ports spared of floods."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address
 
 import pytest

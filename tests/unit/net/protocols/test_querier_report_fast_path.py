@@ -1,7 +1,5 @@
 """A querier's fast path for a report has the same effects as the full processing."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address
 
 import pytest

@@ -1,7 +1,5 @@
 """Open vSwitch's member table: who ages when, and what becomes of a group whose members have left."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address
 
 from _mcast.net.protocols.dialect import Dialect

@@ -1,7 +1,5 @@
 """The messages of the built-in quorum service, and the connection to qnetd."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.net.protocols.quorum.connection import Connection

@@ -1,7 +1,5 @@
 """A switch's fast path for a refreshing report matches the full processing after any sequence of events."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

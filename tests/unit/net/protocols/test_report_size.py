@@ -1,7 +1,5 @@
 """Reports and the MTU: nothing is too long, nothing is lost that the RFCs do not give up."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from ipaddress import IPv4Address, IPv6Address
 

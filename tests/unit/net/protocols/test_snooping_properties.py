@@ -1,7 +1,5 @@
 """What holds for the snooping switch whatever happens to it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import IPv4Address
 

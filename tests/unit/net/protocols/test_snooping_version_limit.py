@@ -1,7 +1,5 @@
 """A switch floods the messages of a version that it does not support, and learns nothing from them."""
 
-from __future__ import annotations
-
 from ipaddress import IPv6Address
 
 import pytest

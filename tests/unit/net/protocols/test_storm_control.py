@@ -1,7 +1,5 @@
 """A port takes in so much multicast a second, and bursts of one second."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast.net.protocols.snooping import SnoopingSwitch

@@ -1,7 +1,5 @@
 """Lines for frames: in tcpdump's words, which ``ingest.outputs.probes.tcpdump`` reads."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 import pytest

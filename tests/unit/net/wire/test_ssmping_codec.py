@@ -1,7 +1,5 @@
 """The ssmping codec: every datagram that the real programs sent, and bytes that none of them sends."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from ipaddress import ip_address
 from pathlib import Path

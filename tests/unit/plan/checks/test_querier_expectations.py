@@ -1,7 +1,5 @@
 """Expectations of queriers, of queries and of silence, from the file to the plan."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 

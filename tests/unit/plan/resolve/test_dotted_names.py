@@ -1,7 +1,5 @@
 """Devices with names as people have them, and VLANs, whose names have dots too."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Genuine switches and their emulation in a plan; what cannot be set on Open vSwitch."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

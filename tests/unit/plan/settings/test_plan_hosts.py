@@ -1,7 +1,5 @@
 """Which memberships a switch can learn of, and forged packets as a plan and a file hold them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import IPv6Address
 from pathlib import Path

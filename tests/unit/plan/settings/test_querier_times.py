@@ -1,7 +1,5 @@
 """What follows from a querier's intervals and its robustness variable, and what stays as it is set."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

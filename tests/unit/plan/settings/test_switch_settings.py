@@ -1,7 +1,5 @@
 """What an administrator can set on a switch, what a profile ships, and what the machine is told."""
 
-from __future__ import annotations
-
 import dataclasses
 from ipaddress import IPv4Address
 from pathlib import Path

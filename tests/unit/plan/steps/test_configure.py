@@ -1,7 +1,5 @@
 """Planning and validation of ``configure`` steps."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Nodes and routers that start later than the scenario."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Impairments of cables in a plan: what holds when, which cables need a relay, and what is no cable."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """IPv6 in a plan: whose it is, what follows from a MAC, and that nothing of IGMP holds for MLD."""
 
-from __future__ import annotations
-
 import textwrap
 from ipaddress import IPv4Address, IPv6Address, IPv6Network
 from pathlib import Path

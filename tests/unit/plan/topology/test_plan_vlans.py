@@ -1,7 +1,5 @@
 """VLANs in a plan: domains, trunks and access links, references to one VLAN or all, and errors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

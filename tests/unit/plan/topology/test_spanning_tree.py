@@ -1,7 +1,5 @@
 """The spanning tree: which links forward, and what follows when one goes down or comes back."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from pathlib import Path
 

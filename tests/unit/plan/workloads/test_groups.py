@@ -1,7 +1,5 @@
 """A stream to several groups: one planned stream for each, and one name for all of them."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 

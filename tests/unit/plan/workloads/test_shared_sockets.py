@@ -1,7 +1,5 @@
 """All groups of a stream on one socket: what the plan says of it, and whose ports it takes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A profile that says only what differs from another one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Profiles whose values were measured on the user's switch."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The profiles that are shipped, and what the author of a new one is told."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import FrozenInstanceError
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Files as editors save them and texts as web pages give them: the same tree, or a mistake with its cause."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

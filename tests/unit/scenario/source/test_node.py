@@ -1,7 +1,5 @@
 """Finding the place of a value by the location that a validator reports."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading YAML: the values, the positions, and what the author of a broken file is told."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Variants merged over a base, and parameters put in their places."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Calibrations of emulated switches on a simulated clock."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import date
 from functools import cache

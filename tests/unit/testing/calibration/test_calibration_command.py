@@ -1,7 +1,5 @@
 """``mcast calibrate``, with a simulated calibration in place of the interfaces."""
 
-from __future__ import annotations
-
 import json
 import math
 from functools import cache

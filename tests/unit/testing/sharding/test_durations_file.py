@@ -1,7 +1,5 @@
 """The file of durations: what people and programs do to such a file, and how little depends on it."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

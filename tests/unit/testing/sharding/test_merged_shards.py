@@ -1,7 +1,5 @@
 """What several records come to: nothing that was chosen may vanish, and each gap has its cause and cure."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from _mcast.errors import ExitCode

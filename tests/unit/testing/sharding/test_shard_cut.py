@@ -1,7 +1,5 @@
 """The cut: everything once, about equally long, and the same on every machine."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The nodes whose own bridges or routes may join networks that the plan does not connect."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A lab records the state once, at the end of the run. The diagnosis therefore app
 only if the loss has lasted since then and nothing is known to have changed the state in between.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Evaluate the firewall rules that a node has loaded through its settings, commands, programs or boot."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.net.protocols.firewall.packet import Direction, Packet

@@ -1,7 +1,5 @@
 """The hosts on a datagram's path, each with the interfaces through which the datagram enters and leaves."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

@@ -4,8 +4,6 @@ The datagram becomes a stream for ``trace.explain``. The observations on its two
 and the last hop.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property

@@ -5,8 +5,6 @@ the group and bound the port. If it has done only one of the two, it counts unle
 that explains its membership or its socket.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Its own firewall and a missing carrier drop a datagram before the lab can see it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address

@@ -3,8 +3,6 @@
 Each explanation is a phrase whose subject is the host, and is empty if the records show no obstacle.
 """
 
-from __future__ import annotations
-
 from ipaddress import ip_address
 
 from _mcast.analysis.observations.multicast import BoundSocket, Channel, FlowSeen, MulticastLog, SocketsSeen

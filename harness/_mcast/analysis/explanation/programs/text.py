@@ -1,7 +1,5 @@
 """Describe the multicast of user programs for the report of a failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from _mcast.analysis.observations.multicast import Channel, MulticastFlow, MulticastLog

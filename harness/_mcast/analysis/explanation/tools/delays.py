@@ -1,7 +1,5 @@
 """Explain a ring that breaks because links delay its packets, although no hop drops them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING

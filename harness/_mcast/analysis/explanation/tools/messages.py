@@ -1,7 +1,5 @@
 """Look up the cluster to which a traced message belongs, and the state of its nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from dataclasses import replace
 from ipaddress import ip_address

@@ -4,8 +4,6 @@ Whatever the size of the application's messages, corosync sends large packets in
 messages in order, so a packet that never arrives holds up all later messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

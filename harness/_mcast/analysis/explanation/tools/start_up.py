@@ -1,7 +1,5 @@
 """Find the first datagram that two instances of a tool could have exchanged."""
 
-from __future__ import annotations
-
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.schedule import first_due
 from _mcast.plan.types.model import PlanStream

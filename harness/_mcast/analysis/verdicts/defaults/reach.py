@@ -5,8 +5,6 @@ nothing before it is reached. Unlike the rules in ``vendor_defaults``, these are
 predicts every alternative that this module does not rule out.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Replay a switch's log to find which snooping features handled the traffic that an expectation checks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 

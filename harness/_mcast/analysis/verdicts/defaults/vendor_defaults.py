@@ -10,8 +10,6 @@ profile specifies this. Without these two assumptions, every passing verdict wou
 settings. The rules can therefore omit a decisive setting, which strict mode finds by trying its alternatives.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Find out whether a packet filter drops the IGMP or MLD messages that snooping relies on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -32,6 +30,6 @@ def is_filtered(plan: Plan, host: PlanHost, group: Address, queriers: Iterable[A
             firewall.evaluate(direction, replace(packet, interface=host.interface))
             for direction, packet in messages
         ]
-    except (TooManyRulesError, UnsupportedRuleError):
+    except TooManyRulesError, UnsupportedRuleError:
         return True
     return not all(verdict.passes and verdict.is_certain for verdict in verdicts)

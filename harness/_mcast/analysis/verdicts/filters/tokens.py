@@ -4,8 +4,6 @@ A node whose firewall drops the token that it sends to itself cannot form a ring
 reporting its last membership and quorum.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.analysis.observations.history import History

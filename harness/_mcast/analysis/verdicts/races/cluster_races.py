@@ -4,8 +4,6 @@ The built-in node follows corosync's protocol, but not the order in which real p
 messages. The margins in this module come from the benchmark ``agreement.format_agreement``.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator

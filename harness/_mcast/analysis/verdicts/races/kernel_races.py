@@ -1,7 +1,5 @@
 """Races in Linux bridges and bonds, which a real kernel can decide differently from the model."""
 
-from __future__ import annotations
-
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.dialect import Dialect

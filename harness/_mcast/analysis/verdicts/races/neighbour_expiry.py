@@ -4,8 +4,6 @@ Linux trusts an entry for a random time of 15 to 45 s, waits 5 s, and then probe
 of a scenario does not control that time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A run draws each random value once: which frames a link loses, when a host answe
 which order hosts join. The rules in this module read the records of that one run, and simulate nothing.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Finds the changes of snooping tables whose time depends on the random delay of a host's report."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ The log comes from the journal. The quorum and the messages come from the same t
 other node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from syslog import LOG_NOTICE
 

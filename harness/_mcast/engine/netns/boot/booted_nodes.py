@@ -1,7 +1,5 @@
 """Boot the nodes that have ``init``, and follow their power steps and their own reboots."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Keep the streams of booted nodes on the interfaces to which the nodes assign their addresses."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Run systemd on a node for one boot, and record its journal and its errors."""
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Callable

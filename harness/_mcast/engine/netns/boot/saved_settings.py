@@ -1,7 +1,5 @@
 """Find the settings on a node's disk that a lab cannot apply, since programs can add them during a run."""
 
-from __future__ import annotations
-
 import os
 import stat
 from contextlib import suppress

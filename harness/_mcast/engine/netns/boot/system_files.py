@@ -1,7 +1,5 @@
 """The files that a lab adds to the image of a node that boots systemd."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

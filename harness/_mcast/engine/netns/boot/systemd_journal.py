@@ -3,8 +3,6 @@
 The fields are described in systemd.journal-fields(7), and the message IDs in systemd's catalogue.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict, deque

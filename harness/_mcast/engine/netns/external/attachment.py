@@ -1,7 +1,5 @@
 """Reserve the interfaces of a plan's real switch, and verify the cabling before and after the run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 

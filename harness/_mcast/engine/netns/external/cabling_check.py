@@ -4,8 +4,6 @@ The probes are not IP packets, so they do not change the switch's snooping state
 cables of the same VLAN have been swapped.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Decide whether an interface of this host is unused, so that test traffic can be sent on it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.errors import ArgumentError, HostError

@@ -5,8 +5,6 @@ that it makes belongs to a socket: the lock, promiscuous mode, and the nftables 
 host's own network stack. The kernel therefore restores the interfaces when the process exits for any reason.
 """
 
-from __future__ import annotations
-
 import errno
 import selectors
 import socket

@@ -5,8 +5,6 @@ then with the address of every device behind it. A run repeats the second test a
 VLAN cannot be probed, so the check then listens for 70 s by default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Find other hosts on a switch from the frames that arrive before any test traffic is sent."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from ipaddress import ip_address
 

@@ -3,8 +3,6 @@
 The messages are defined in include/uapi/linux/fuse.h.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import struct

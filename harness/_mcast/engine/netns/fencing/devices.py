@@ -1,7 +1,5 @@
 """Connect the power switch and the watchdogs to the nodes and the timeline of a lab."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from contextlib import ExitStack

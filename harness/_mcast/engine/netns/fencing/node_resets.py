@@ -1,7 +1,5 @@
 """Reset the nodes of a running lab, boot them again, and record both events."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

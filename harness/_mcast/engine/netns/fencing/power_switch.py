@@ -1,7 +1,5 @@
 """The lab's end of the fence agent: a socket on each node that accepts requests to switch the power."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Callable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Check whether a lab on this host's own kernel can run a plan's fencing software."""
 
-from __future__ import annotations
-
 import os
 
 from _mcast.errors import HostError

@@ -3,8 +3,6 @@
 It behaves like the kernel's softdog driver (Documentation/watchdog/watchdog-api.rst).
 """
 
-from __future__ import annotations
-
 import errno
 import struct
 from collections.abc import Callable

@@ -5,8 +5,6 @@ environment defined here. Starting a process is expensive in virtual time, so co
 or iptables rules run as one batch, and kernel settings are written directly.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -9,8 +9,6 @@ Each state machine receives the frames that arrive on the interface and runs wit
 group, it uses the combined source filter of the node's streams.
 """
 
-from __future__ import annotations
-
 import errno
 import random
 import socket

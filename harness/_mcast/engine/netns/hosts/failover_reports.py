@@ -5,8 +5,6 @@ ipv6_mc_rejoin_groups). This module therefore builds the reports from the member
 in the protocol version that the kernel uses, and sends them through the node's own stack and firewall.
 """
 
-from __future__ import annotations
-
 import random
 
 from _mcast.net.protocols.dialect import Dialect

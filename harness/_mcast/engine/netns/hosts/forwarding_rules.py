@@ -4,8 +4,6 @@ The firewall evaluator decides for the rules of the router's ``linux`` commands.
 ends the run as soon as the rule could affect a datagram, so that such a run never passes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

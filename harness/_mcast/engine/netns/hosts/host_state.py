@@ -1,7 +1,5 @@
 """Apply the firewall rules and the native commands of a scenario to the hosts of a lab."""
 
-from __future__ import annotations
-
 import re
 import socket
 import time

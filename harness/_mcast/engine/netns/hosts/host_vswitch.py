@@ -5,8 +5,6 @@ they use the userspace datapath (see ``vswitchd``), which needs neither a kernel
 datapath only copies frames from packet sockets, so this module stops the host's own stack from using a port.
 """
 
-from __future__ import annotations
-
 import socket
 from contextlib import suppress
 from pathlib import Path

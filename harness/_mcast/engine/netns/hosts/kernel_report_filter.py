@@ -4,8 +4,6 @@ The hook runs before the AF_PACKET taps of the interface, so a capture there doe
 messages.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Mapping
 

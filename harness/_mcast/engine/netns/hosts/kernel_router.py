@@ -4,8 +4,6 @@ The kernel forwards each (source, group) pair from one interface, and applies th
 path filter and queueing disciplines. The structures are those of linux/mroute.h and linux/mroute6.h.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Mapping, Sequence

@@ -9,8 +9,6 @@ the explanations. It ends a run only when a datagram meets a rule that it cannot
 have NAT rules and rate limits that no multicast reaches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 

@@ -4,8 +4,6 @@ The plan specifies the packet, which is encoded here with scaled timer values. A
 host's own stack does not receive the frame. Packet loss rules on the port also apply to forged frames.
 """
 
-from __future__ import annotations
-
 import socket
 from contextlib import suppress
 

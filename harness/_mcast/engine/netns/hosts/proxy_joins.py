@@ -4,8 +4,6 @@ Like igmpproxy, the lab joins the groups on ordinary sockets. The router's kerne
 filters and sends the reports, and the router's firewall applies to the reports and queries.
 """
 
-from __future__ import annotations
-
 import socket
 from contextlib import suppress
 

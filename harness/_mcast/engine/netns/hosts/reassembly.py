@@ -1,7 +1,5 @@
 """Scale the reassembly timeout of the hosts that receive fragments, and record when their memory is full."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Find the tools that the firewalls and commands of a plan's hosts need."""
 
-from __future__ import annotations
-
 from _mcast.config.ovs_commands import VSCTL
 from _mcast.errors import HostError
 from _mcast.plan.types.model import Plan

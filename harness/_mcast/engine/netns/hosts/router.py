@@ -5,8 +5,6 @@ stack, so the node receives its own queries and responds like any other host. A 
 rules also sends through its stack, so that the rules apply to its queries.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Parse the error messages of ``nft -f`` and ``iptables-restore``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

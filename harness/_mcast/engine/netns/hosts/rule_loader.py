@@ -4,8 +4,6 @@ A file can refer to interfaces, IP sets and other files that exist only on its o
 stand-in for such an object or omits the line, and then tries again, so that the other lines are validated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile

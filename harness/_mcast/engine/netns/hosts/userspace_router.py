@@ -4,8 +4,6 @@ As in the link relay, frames keep the kernel's offload header so that offloaded 
 Packets that exceed the MTU of the next network are dropped instead of fragmented.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Container, Iterable, Sequence
 from contextlib import suppress

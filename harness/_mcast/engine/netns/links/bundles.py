@@ -4,8 +4,6 @@ A link is taken down through the partner's end of its members. The bonds themsel
 the change as they would on real hardware.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Protocol
 

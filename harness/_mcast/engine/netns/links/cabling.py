@@ -5,8 +5,6 @@ no I/O. A link that passes through the delay relay is represented as two links t
 ``RELAY`` namespace, which ``RelayedLinks`` manages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import count

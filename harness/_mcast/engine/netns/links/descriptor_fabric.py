@@ -4,8 +4,6 @@ The network has no named objects on the host. When the descriptors are closed, t
 in one batch.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress

@@ -6,8 +6,6 @@ enabled only after all ports exist and is disabled again before teardown (measur
 is independent of multicast groups, scenarios and traffic.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress

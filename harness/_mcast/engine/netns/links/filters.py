@@ -6,8 +6,6 @@ emulated switches and Open vSwitch receive a frame before any hook on the ingres
 matches both an ingress port and an egress port runs on the bridge's forward hook.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count, product
 

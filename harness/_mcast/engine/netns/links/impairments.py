@@ -7,8 +7,6 @@ virtual time, so that all backends share one definition of each impairment. If a
 with ``ip link``, the far end keeps its carrier.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from _mcast.errors import HostRefusedError

@@ -16,8 +16,6 @@ The members of an MLAG port-channel share one bond, as they share one LACP syste
 link, such as taking it down, apply to the member.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -12,8 +12,6 @@ forwarded to an interface that does not exist, which discards them without an er
 Incoming frames are not affected. Delayed frames are handled by ``Relay``.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterable

@@ -8,8 +8,6 @@ A receiver's port drops frames by their source. A sender's port also drops frame
 covers unicast from an address that is new, or that hosts on both sides have (a VRRP split brain).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress

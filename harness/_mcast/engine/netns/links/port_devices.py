@@ -8,8 +8,6 @@ programs make. However, a Linux bond uses a member without a partner, so the lab
 port. The lab also has to poll the LACP state, and cannot accelerate LACP.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from _mcast.net.protocols.link_aggregation import HashPolicy

@@ -7,8 +7,6 @@ sent in order of their departure times, which ``LinkQueue`` computes. They keep 
 (PACKET_VNET_HDR, packet(7)) so that offloaded checksums remain valid.
 """
 
-from __future__ import annotations
-
 import heapq
 import selectors
 import socket

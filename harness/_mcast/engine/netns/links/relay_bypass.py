@@ -1,7 +1,5 @@
 """Join the two halves of relayed links in the kernel, so that the links behave like direct links."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from socket import if_nameindex

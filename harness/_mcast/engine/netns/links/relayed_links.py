@@ -5,8 +5,6 @@ the device at the far end of the link is administratively up, so carrier changes
 ``Cabling`` defines the two halves and ``Relay`` forwards the frames.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 

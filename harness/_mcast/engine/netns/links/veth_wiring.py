@@ -5,8 +5,6 @@ deleted explicitly, and all namespaces are released together (measured on Linux 
 independent of addresses, multicast groups, scenarios and traffic.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack

@@ -12,8 +12,6 @@ between the tagged trunk and the plan's untagged links.
 The far ends of the links are unchanged, and callers keep using the plan's names for switches and ports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address

@@ -4,8 +4,6 @@
 not depend on the implementation, because it enters namespaces by descriptor and finds interfaces by name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address

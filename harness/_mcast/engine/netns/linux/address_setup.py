@@ -6,8 +6,6 @@ solicited-node group, adds the local route and reports all of the interface's gr
 namespaces keep the queue busy, these reports could arrive during the scenario and extend the memberships.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from pathlib import Path

@@ -3,8 +3,6 @@
 The constants follow include/uapi/linux/netfilter/nfnetlink_log.h.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Suggested fixes for operations that the host's kernel rejects, shared by labs and ``mcast doctor``."""
 
-from __future__ import annotations
-
 import errno
 import traceback
 

@@ -6,8 +6,6 @@ duplicate address detection. Settings that netlink cannot change are written bef
 the files described in the kernel's Documentation/networking/ip-sysctl.rst.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Every function operates in the current thread's network namespace. This module m
 because the kernel for virtual time loads it before /proc is mounted.
 """
 
-from __future__ import annotations
-
 import fcntl
 import socket
 import struct

@@ -3,8 +3,6 @@
 Attribute numbers follow include/uapi/linux/if_link.h and if_bridge.h.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import struct

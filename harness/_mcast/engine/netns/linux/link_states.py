@@ -3,8 +3,6 @@
 Attribute numbers follow include/uapi/linux/if_link.h. This module performs no I/O.
 """
 
-from __future__ import annotations
-
 import struct
 from dataclasses import dataclass
 from enum import IntEnum

@@ -5,8 +5,6 @@ netdev families. Unless documented otherwise, an IPv4 or IPv6 condition assumes 
 rule has already excluded packets of other protocols.
 """
 
-from __future__ import annotations
-
 from _mcast.net.wire.ethernet import multicast_mac
 from _mcast.net.wire.mld import ALL_NODES
 from .nft import Base, Cmp, Meta, Rule, compare, mask, meta, payload

@@ -8,8 +8,6 @@ entry are forwarded (EXCLUDE mode) or not (INCLUDE mode). Each reported source h
 forwarded or blocked. ``MemberTable`` combines these entries into one filter.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ follow include/uapi/linux/if_link.h. Bridge timers are in hundredths of a second
 module performs no I/O.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Mapping

@@ -6,8 +6,6 @@ Namespaces are a per-thread property (namespaces(7), setns(2)), and all function
 thread. This module must not use netlink or depend on the purpose of a namespace.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import resource
@@ -174,7 +172,7 @@ def raise_fd_limit(needed: int = 0) -> int:
     for limit in ((wanted, wanted), (hard, hard)):
         try:
             resource.setrlimit(resource.RLIMIT_NOFILE, limit)
-        except (PermissionError, ValueError):
+        except PermissionError, ValueError:
             continue
         soft = limit[0]
         break

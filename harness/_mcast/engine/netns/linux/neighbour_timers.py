@@ -3,8 +3,6 @@
 The timers are set through netlink, because the sysctl for the probe delay accepts only whole seconds.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from pathlib import Path

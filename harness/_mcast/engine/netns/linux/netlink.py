@@ -6,8 +6,6 @@ response is already queued when send returns and only notifications (``receive``
 remains in the namespace in which it was opened.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

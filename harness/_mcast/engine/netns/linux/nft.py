@@ -8,8 +8,6 @@ A rule is a tuple of expressions that use the registers from 1 upwards. An inter
 a value concatenated to it starts at register 2.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ complete it, so the receiver drops the datagram as corrupt (measured with Open v
 does not verify a checksum that is still offloaded, so a link that corrupts frames also needs complete ones.
 """
 
-from __future__ import annotations
-
 import array
 import fcntl
 import socket

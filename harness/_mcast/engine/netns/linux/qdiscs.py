@@ -1,7 +1,5 @@
 """Read the backlog of the queueing disciplines (tc(8)) in the current thread's network namespace."""
 
-from __future__ import annotations
-
 import struct
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 Every function operates in the current thread's network namespace and propagates OSError from the kernel.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterable
 from contextlib import suppress

@@ -5,8 +5,6 @@ without re-executing, into a new user namespace in which it is root (user_namesp
 allows this for a single-threaded process, and it cannot be undone.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import subprocess
@@ -83,7 +81,7 @@ def check_isolation() -> None:
     except OSError as error:
         message = f"the current user cannot run {sys.executable} ({error.strerror})"
         raise HostError(
-            message, "use a Python interpreter that all users can run, such as /usr/bin/python3"
+            message, "use a Python interpreter that all users can run, outside any home directory"
         ) from error
     if found:
         raise HostError(*found.split("\0"))

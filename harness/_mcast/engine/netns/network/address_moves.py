@@ -1,7 +1,5 @@
 """Move an address between the hosts of a lab, and announce its new MAC address."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Detect quorum devices that the built-in programs cannot reach through a lab's real firewalls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.engine.common.base import UnsupportedSetting

@@ -4,8 +4,6 @@ This module maps device names to file descriptors and drivers. All other code ac
 module.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace

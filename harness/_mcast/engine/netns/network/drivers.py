@@ -1,7 +1,5 @@
 """The driver interface for lab switches, and the factory that selects a driver for each switch."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Protocol, assert_never

@@ -1,7 +1,5 @@
 """Wait for the frames that the links, the switch daemons and the user's own ``tc`` queues still hold."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.analysis.observations.model import Remark

@@ -4,8 +4,6 @@ The helpers are queriers, emulated IGMP and MLD stacks, senders of forged frames
 reports after a bond failover, and multicast routers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container
 from contextlib import AbstractContextManager
 

@@ -7,8 +7,6 @@ are not required, because that would exclude higher speeds and hosts without the
 transmit balancing, which would need the load of each member.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Withdraw the lab's static routes from a router on which a program starts, which may be a routing daemon."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.analysis.observations.model import Remark

@@ -6,8 +6,6 @@ value comes from clamping in the kernel bridge, the resolution of the wire forma
 or the speed of a single event loop. Values without a cited source were measured on Linux 6.18.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass

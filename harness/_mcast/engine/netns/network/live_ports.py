@@ -1,7 +1,5 @@
 """Start, watch and reconfigure all live ports of a lab. A ``PortMonitor`` operates each port."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Run the spanning tree protocols of Linux bridges and Open vSwitch in a lab, and record port states."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 

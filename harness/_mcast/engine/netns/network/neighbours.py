@@ -4,8 +4,6 @@
 learned entries, and they keep ARP out of captures.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.config.linux_commands import LinuxCommand, command

@@ -3,8 +3,6 @@
 Timers are scaled to real time.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 from dataclasses import replace

@@ -4,8 +4,6 @@ A port is up while at least one member is usable. A Linux bond would also use a 
 partner, but a switch suspends such a member, so it does not count here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from _mcast.analysis.observations.model import PortState

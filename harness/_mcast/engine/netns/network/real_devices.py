@@ -4,8 +4,6 @@ The remaining bridges and bundles are emulated: each VLAN becomes a separate bri
 single link. An emulated bond carries out the reactions that the planner has predicted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby

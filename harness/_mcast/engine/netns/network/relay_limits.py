@@ -5,8 +5,6 @@ microseconds longer through the relay than on a direct link. A delayed frame can
 the loop or the host does other work. An otherwise idle loop relays 30,000 frames per second without loss.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.engine.common.base import UnsupportedSetting

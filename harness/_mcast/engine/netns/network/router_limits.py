@@ -4,8 +4,6 @@ On Linux 6.18 and a slow core, one event loop was measured to forward 10,000 dat
 loss, while also sending and receiving those datagrams.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.plan.types.model import Cast, Plan

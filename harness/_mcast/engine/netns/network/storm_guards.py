@@ -6,8 +6,6 @@ the scenario's traffic discards that frame. The lab then sends a broadcast to te
 exists, and ends the run if it persists.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

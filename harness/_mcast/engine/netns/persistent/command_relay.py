@@ -3,8 +3,6 @@
 A kernel in virtual time has no serial line, so ``Relay`` requests carry the multiplexed connections instead.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import signal

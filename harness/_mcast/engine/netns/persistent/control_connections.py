@@ -5,8 +5,6 @@ namespace that the user has entered, so commands work from a node's shell too. T
 only from the lab's owner. ``LabDaemon`` implements the requests.
 """
 
-from __future__ import annotations
-
 import socket
 import traceback
 from collections.abc import Callable, Mapping

@@ -5,8 +5,6 @@ from the scenario, and the resulting actions are executed immediately or when th
 is never rebuilt. ``Lab`` executes the actions, as it does in a run.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import time

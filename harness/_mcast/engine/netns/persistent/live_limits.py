@@ -1,7 +1,5 @@
 """Check whether a running lab can execute additional steps."""
 
-from __future__ import annotations
-
 from _mcast.plan.live_steps import StepError
 from _mcast.plan.types.actions import COROSYNC_ACTIONS
 from _mcast.plan.types.model import Plan

@@ -1,7 +1,5 @@
 """Execute a timeline to which steps can be added while the lab is running."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Serve the requests of a test that controls a lab step by step."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, assert_never

@@ -1,7 +1,5 @@
 """Convert between scenario time and the host's monotonic time, which differ by the factor ``speed``."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass
 

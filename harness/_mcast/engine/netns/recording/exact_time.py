@@ -5,8 +5,6 @@ the clock for each timer, sender and receiver, so the time would grow with the s
 publishes its clocks at the end of the vDSO page (see ``speed_patches``), where reading them takes no time.
 """
 
-from __future__ import annotations
-
 import ctypes
 import time
 from collections.abc import Iterator

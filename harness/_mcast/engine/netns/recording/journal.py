@@ -4,8 +4,6 @@ Events are passed in using the types that the protocol state machines produce, e
 kernel or a daemon. Timestamps are taken from the event loop's clock.
 """
 
-from __future__ import annotations
-
 from _mcast.analysis.observations.model import HostDisturbance
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.protocol_records import Journal

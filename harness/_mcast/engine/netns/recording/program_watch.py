@@ -4,8 +4,6 @@ A program is any process in one of the lab's network namespaces, so daemons that
 too.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress

@@ -4,8 +4,6 @@ The sources are the host's processors, the lab's programs and corosync's log. A 
 is not a stall. Virtual time has no stalls.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Container, Mapping
 

@@ -1,7 +1,5 @@
 """Build the network of a trial in a lab's process, and run its stages. No state is left behind."""
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Run the installed keepalived on every host of a trial, with private files, and follow its log."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

@@ -1,7 +1,5 @@
 """The description of one short experiment on a replica, and its result."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Follow the state of keepalived in its log, and decide whether the virtual routers are healthy."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping

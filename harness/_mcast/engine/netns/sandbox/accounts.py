@@ -3,8 +3,6 @@
 The C library cannot do this, because it would load the name service modules of a node's image.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ A lab creates one folder below its own cgroup, so the limits of the caller still
 folder. A folder without a lock therefore belongs to a lab that was killed, and the next lab removes it.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import re

@@ -4,8 +4,6 @@ A message is a pickle in an anonymous file, which is passed over a socket togeth
 A child runs among the processes of a node, so it sends only results, which are plain text.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import pickle

@@ -10,8 +10,6 @@ program of the node. A command that starts after an ``install`` step does not se
 the old placeholder.
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import marshal

@@ -1,7 +1,5 @@
 """Run ``corosync -v``, which prints the version and the built-in features, on this host or in an image."""
 
-from __future__ import annotations
-
 import os
 from functools import cache
 from pathlib import Path
@@ -38,7 +36,7 @@ def _run_in_image(root: Path) -> str | None:
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWIPC | kernel.CLONE_NEWUTS | kernel.CLONE_NEWPID)
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)
         enter_image(root)
-    except (HostError, OSError):
+    except HostError, OSError:
         return None
     os.environ.clear()
     os.environ["PATH"] = TOOL_PATH

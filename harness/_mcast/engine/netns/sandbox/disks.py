@@ -1,7 +1,5 @@
 """The file systems of a device, which the init process of a lab creates in the device's mount namespace."""
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Sequence

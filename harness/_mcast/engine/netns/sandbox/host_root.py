@@ -9,8 +9,6 @@ entries that existed when the node was first used, and its large files are read-
 folder stays as a private copy if it contains a shared path, Python or a directory in PATH.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -4,8 +4,6 @@ The image is the lower layer of an overlay, so all nodes share one copy, and the
 Nothing is created in the image until it is the root, because its symbolic links would lead to the host.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Create a node's /dev, /proc and /sys, in which it cannot change the host's devices and settings."""
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 All functions must be called inside the sandbox's mount namespace.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -1,7 +1,5 @@
 """Apply the timeline steps for hosts to the processes and files in their sandboxes."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Callable
 from functools import partial

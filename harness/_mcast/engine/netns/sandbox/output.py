@@ -1,7 +1,5 @@
 """Split a program's output stream into lines."""
 
-from __future__ import annotations
-
 import codecs
 from collections.abc import Iterator
 

@@ -5,8 +5,6 @@ therefore gets a separate cgroup namespace as a label, which its descendants inh
 and the resource limits, that namespace survives su, and it changes nothing but the paths in /proc/PID/cgroup.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Callable, Collection, Container, Iterator, Mapping

@@ -3,8 +3,6 @@
 The process answers requests on one socket, and reports the exits of its children on a second socket.
 """
 
-from __future__ import annotations
-
 import errno
 import gc
 import os

@@ -12,8 +12,6 @@ the lab's process exits for any reason, and the kernel then kills every program 
 The programs of a device with an image run in a nested PID namespace (see ``container``).
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import select

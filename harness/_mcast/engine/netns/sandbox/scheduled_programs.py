@@ -1,7 +1,5 @@
 """Start and stop the programs of a scenario file according to its timeline."""
 
-from __future__ import annotations
-
 import math
 import signal
 import stat

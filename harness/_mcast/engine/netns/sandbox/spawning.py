@@ -1,7 +1,5 @@
 """Start a user program from the init process of the sandboxes."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

@@ -1,7 +1,5 @@
 """Run user programs on the nodes of a lab, and record their output and exits on the lab's event loop."""
 
-from __future__ import annotations
-
 import os
 import signal
 import tty

@@ -1,7 +1,5 @@
 """Find the folders that the host's systemd-tmpfiles creates in /run and /var during a boot."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from functools import cache, partial

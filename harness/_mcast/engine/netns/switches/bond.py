@@ -7,8 +7,6 @@ learn an address from it. A second rule keeps the node's traffic off the standby
 effect when the link goes down and comes back up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from _mcast.plan.types.model import PlanSwitch

@@ -1,7 +1,5 @@
 """Enable snooping on the Linux bridges of a lab."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
 

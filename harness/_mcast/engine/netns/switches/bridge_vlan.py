@@ -5,8 +5,6 @@ same querier and router ports. If the option is on, each driver uses the setting
 VLAN.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from _mcast.engine.common.base import Emit

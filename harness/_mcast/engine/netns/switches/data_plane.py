@@ -9,8 +9,6 @@ the bridge. The same applies to MLD if the switch supports MLD. ARP, unicast, br
 are always forwarded, as is IPv6 on a switch without MLD support.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 

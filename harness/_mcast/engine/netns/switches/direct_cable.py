@@ -1,7 +1,5 @@
 """A direct cable between two nodes, which forwards the carrier and every frame, even LACPDUs."""
 
-from __future__ import annotations
-
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.model import PlanSwitch
 from ..links.relay_bypass import Bypass

@@ -7,8 +7,6 @@ ports. A switch without an MLD state machine forwards MLD like any other IPv6 tr
 in real time, with their timers scaled by the lab's speed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """An emulated Linux bridge whose VLANs share one querier state, for kernels without VLAN filtering."""
 
-from __future__ import annotations
-
 from _mcast.engine.common.base import Emit
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.model import PlanSwitch

@@ -5,8 +5,6 @@ chain. The functions here are pure: they translate forwarding decisions to rules
 ``DataPlane`` writes to the kernel.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from enum import Enum

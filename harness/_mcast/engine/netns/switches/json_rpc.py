@@ -5,8 +5,6 @@ response arrives or a timeout expires. ``ask`` returns immediately, and ``answer
 The client is not specific to any method.
 """
 
-from __future__ import annotations
-
 import codecs
 import json
 import select

@@ -5,8 +5,6 @@ bridge's tables are tracked through kernel notifications, and the current querie
 after every query. IGMP and MLD share all settings except the version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import partial

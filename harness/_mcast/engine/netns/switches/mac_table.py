@@ -1,7 +1,5 @@
 """Read and flush the MAC addresses that the kernel bridge of a lab switch has learned."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterable

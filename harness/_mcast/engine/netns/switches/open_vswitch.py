@@ -7,8 +7,6 @@ second plus one polling interval. Open vSwitch has no querier and takes no part 
 records show the querier that the other devices have elected, which is inferred from the observed queries.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from ipaddress import ip_address

@@ -1,7 +1,5 @@
 """A base class for lab devices that forward frames like a switch but have no multicast state."""
 
-from __future__ import annotations
-
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.net.wire.membership import Address
 from ..linux.netlink import NetlinkSocket

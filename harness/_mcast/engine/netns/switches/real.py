@@ -3,8 +3,6 @@
 The lab's end of each link is an unbridged veth interface, so captures and impairments work as usual.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial

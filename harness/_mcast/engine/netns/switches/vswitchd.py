@@ -15,8 +15,6 @@ kernels lack and that the whole host shares. The cost is 30 MB for each switch, 
 user space.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -7,8 +7,6 @@ leave through the hypervisor's interface. When the device is brought up, the hyp
 reports the group on that interface.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from _mcast.plan.types.model import PlanSwitch, PlanVxlan

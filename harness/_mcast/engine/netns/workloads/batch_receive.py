@@ -3,8 +3,6 @@
 Python's socket API reads one datagram per call, and needs an extra call to detect that none are left.
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import socket

@@ -4,8 +4,6 @@ The rules are those of ``timer_function_netif_check_timeout`` and of the calls t
 and exec/totemudpu.c. Kronosnet always starts, because its sockets are optional.
 """
 
-from __future__ import annotations
-
 from _mcast.analysis.observations.phrases import describe_address_problem
 from _mcast.engine.common.corosync_log import StartFailed
 from _mcast.engine.common.host_programs import KILLED

@@ -4,8 +4,6 @@ If the sockets cannot be opened, the program prints the reason and exits with st
 tool. This is recorded as a result and is not a lab failure.
 """
 
-from __future__ import annotations
-
 from _mcast.engine.common.host_programs import KILLED, ScheduledProgram
 from _mcast.engine.common.paused_program import with_pauses
 from _mcast.engine.common.probe_records import HostToolRecorder

@@ -4,8 +4,6 @@ A timer offers the data of each flow at the rate of its current phase, so a flow
 limits it.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from contextlib import suppress

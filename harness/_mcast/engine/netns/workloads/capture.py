@@ -1,7 +1,5 @@
 """Capture the traffic of one port in both directions and stream it to a pcap file."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Record when a cluster node cannot use one of its addresses, for the built-in node and for corosync."""
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Probe the ``connections`` entries of a plan at their times, and record the pairs that fail."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Callable, Mapping
 from functools import partial

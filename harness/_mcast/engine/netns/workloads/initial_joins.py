@@ -11,8 +11,6 @@ A kernel bridge withholds the reports by not flooding any multicast, which inclu
 carry the reports of guests. The hosts on an underlay network therefore join last.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cached_property
 

@@ -5,8 +5,6 @@ the program exits. The program is stopped with SIGINT, as a user would stop it, 
 exit.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 from collections.abc import Callable, Mapping

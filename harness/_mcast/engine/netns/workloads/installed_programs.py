@@ -3,8 +3,6 @@
 Installed programs always run in real time.
 """
 
-from __future__ import annotations
-
 import ctypes
 import subprocess
 
@@ -87,7 +85,7 @@ def output_of(argv: tuple[str, ...]) -> str:
             timeout=_VERSION_TIMEOUT_S,
             check=False,
         )
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return ""
     return done.stdout
 

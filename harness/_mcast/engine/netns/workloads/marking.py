@@ -1,7 +1,5 @@
 """Set the DSCP of a cluster's packets with nftables, because many corosync builds cannot set it."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 

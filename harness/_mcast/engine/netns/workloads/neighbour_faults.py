@@ -1,7 +1,5 @@
 """Find the neighbour entries and missing addresses that can explain failed connection probes."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterable, Iterator, Mapping

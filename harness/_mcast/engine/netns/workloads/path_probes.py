@@ -1,7 +1,5 @@
 """Test paths with connections, or with short bursts of packets that have the application's headers."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import struct
@@ -11,7 +9,6 @@ from contextlib import suppress
 from functools import partial
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from itertools import count, groupby
-from typing import TypeVar
 
 from _mcast.net.sockets.loop import Loop
 from ..linux.interfaces import find_address
@@ -21,7 +18,6 @@ from .paths import Path
 _Address = IPv4Address | IPv6Address
 _Key = tuple[str, _Address, int, int]
 """The host, address, protocol and port of a socket."""
-_Item = TypeVar("_Item")
 _INTERVAL_S = 0.1
 _NEEDED = 5
 """The number of consecutive probes that must arrive, which tolerates slow ARP and rare loss."""
@@ -136,7 +132,7 @@ class Probes:
         # Without this condition, another host that has the address could answer.
         self._open_senders(index for index, path in enumerate(self._paths) if _receiver_of(path) in opened)
 
-    def _visit(self, items: Iterable[_Item], host_of: Callable[[_Item], str]) -> Iterator[_Item]:
+    def _visit[Item](self, items: Iterable[Item], host_of: Callable[[Item], str]) -> Iterator[Item]:
         """Yield each item in the namespace of its host."""
         with switching_namespaces() as enter:
             for host, group in groupby(sorted(items, key=host_of), host_of):

@@ -1,7 +1,5 @@
 """The network paths that a lab or a replica's trial probes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv6Address
 

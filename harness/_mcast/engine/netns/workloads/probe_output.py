@@ -5,8 +5,6 @@ first reply, the number of duplicates, and the source of the datagrams that mcfi
 performs no I/O.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from ipaddress import ip_address

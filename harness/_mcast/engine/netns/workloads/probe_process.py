@@ -5,8 +5,6 @@ cannot outlive the lab, because the kernel kills it when its parent exits (PR_SE
 the environment defined here. Nothing in this module is specific to probe tools.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

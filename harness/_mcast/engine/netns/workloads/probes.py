@@ -5,8 +5,6 @@ an installed program in a separate process (``InstalledProbe``). ``ToolRecords``
 servers are started before the scenario begins, so that no request is lost during their startup.
 """
 
-from __future__ import annotations
-
 import socket
 import time
 from collections.abc import Callable, Iterable, Iterator

@@ -4,8 +4,6 @@ A packet socket captures the queries before the host's firewall, including any t
 host's own queries are not captured.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from functools import partial

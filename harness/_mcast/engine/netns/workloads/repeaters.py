@@ -3,8 +3,6 @@
 The copies are captured where they leave a host, so their addresses and the method of repeating do not matter.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 from itertools import islice

@@ -1,7 +1,5 @@
 """Leave the work of a router to the user's daemons, so that the lab cannot hide their faults."""
 
-from __future__ import annotations
-
 import os
 import socket
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Like a program that selects its interface once, a multicast socket stays on the 
 opened. Unicast follows the routing table.
 """
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections.abc import Container

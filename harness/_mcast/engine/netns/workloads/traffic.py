@@ -10,8 +10,6 @@ joined, even if commands delete that interface or move its address. Only a ``joi
 host uses the new interface.
 """
 
-from __future__ import annotations
-
 import errno
 import socket
 import struct

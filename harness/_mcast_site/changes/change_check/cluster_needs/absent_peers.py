@@ -4,8 +4,6 @@ Without the files of a node, the needs cannot trace its connections outside coro
 probably has an address in the subnet of the receiver, so the receiver must still admit that subnet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Decide whether other ports take over all traffic of a card whose port is shut down."""
 
-from __future__ import annotations
-
 from _mcast_site.ingest.site_network.wiring import Card
 from _mcast_site.model.devices import Port
 from _mcast_site.model.host_settings.defaults import resolve_bond

@@ -1,7 +1,5 @@
 """Recognise the changes of ceph.conf that the needs cover: other monitors, and another cluster network."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast_site.changes.needs.delivery import Health

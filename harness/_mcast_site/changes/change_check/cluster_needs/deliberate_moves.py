@@ -1,7 +1,5 @@
 """Recognise the findings that a move or a repair of a cluster causes, although it keeps every need."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property

@@ -4,8 +4,6 @@ Such a line matters if a need's traffic crosses it in a new way, or if it takes 
 The running site shows that any other line is harmless.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Recognise the changed files that have no line-by-line comparison, but that other checks cover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast_site.changes.needs.end_state.subnets import configured_nodes

@@ -1,7 +1,5 @@
 """Combine the findings about the changed lines with those about the needs of the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple

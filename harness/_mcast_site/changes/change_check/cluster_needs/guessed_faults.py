@@ -1,7 +1,5 @@
 """Recognise the needs that are broken before and after a change only because of a guess."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cached_property
 

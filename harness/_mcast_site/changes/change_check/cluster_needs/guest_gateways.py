@@ -1,7 +1,5 @@
 """Find the switch addresses that guests may use as their gateway, and apply their filters."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface

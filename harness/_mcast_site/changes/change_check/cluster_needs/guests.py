@@ -1,7 +1,5 @@
 """Evaluate the network devices of the guests in the input, including those that a change adds or edits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Network
 from pathlib import PurePath

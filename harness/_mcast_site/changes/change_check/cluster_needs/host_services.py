@@ -1,7 +1,5 @@
 """Require that the nodes reach the DNS and NTP servers in their files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption

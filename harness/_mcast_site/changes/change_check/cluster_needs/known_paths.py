@@ -1,7 +1,5 @@
 """Give the comparison of the changed lines the facts that only the traced needs show."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast.config.link_rules import Segment

@@ -1,7 +1,5 @@
 """Find the changed lines that break a corosync link or the path to the quorum device."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Evaluate a change that selects another network for the migrations of Proxmox VE."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network

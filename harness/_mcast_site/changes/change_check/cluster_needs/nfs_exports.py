@@ -1,7 +1,5 @@
 """Compare the exports of an NFS server in the input with the nodes that mount them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 

@@ -1,7 +1,5 @@
 """Compare the files of a new node with those of its peers, and find the files of a node that leaves."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from _mcast_site.ingest.bundles import Member

@@ -1,7 +1,5 @@
 """Find the changes of corosync's node list whose effect the needs show."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.config.cluster import ClusterConfig, Transport

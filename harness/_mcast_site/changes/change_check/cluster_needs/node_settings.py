@@ -1,7 +1,5 @@
 """Evaluate the host settings whose effect is certain once the node's other files and its ports are known."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import IPv4Address

@@ -1,7 +1,5 @@
 """Test a result against the shorter default token timeout of corosync 3.0, which a site may still run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Evaluate the changes to the votes that the simulation of single failures does not cover."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from _mcast.config.corosync_keys import HEADER

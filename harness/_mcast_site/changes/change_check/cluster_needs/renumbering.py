@@ -1,7 +1,5 @@
 """Recognise an IPv4 subnet or gateway that changes its addresses together with all of its known users."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network

@@ -1,7 +1,5 @@
 """Recognise a cable or a network card that moves to an equivalent switch port."""
 
-from __future__ import annotations
-
 from _mcast_site.changes.needs.state import SiteState
 from _mcast_site.ingest.site_network.wiring import Card
 from .bond_members import can_replace

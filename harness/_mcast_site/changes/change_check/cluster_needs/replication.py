@@ -1,7 +1,5 @@
 """Require that the nodes keep the connections for migrations and for DRBD that their files configure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import IPv4Network

@@ -4,8 +4,6 @@ A check reports a fault at the file that configures the affected guest, storage 
 unchanged, the cause is elsewhere. A broken need has no file at all.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace

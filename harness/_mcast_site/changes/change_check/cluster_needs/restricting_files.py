@@ -4,8 +4,6 @@ Such a file may be an access list, a list of listening addresses or a list of di
 unknown, so a hit withholds the pass but never fails the change.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

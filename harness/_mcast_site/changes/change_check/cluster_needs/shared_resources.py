@@ -1,7 +1,5 @@
 """Find the addresses, bridges and roles that a new or leaving node, or a new guest, takes from others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.net.wire.membership import Address

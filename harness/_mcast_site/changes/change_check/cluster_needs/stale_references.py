@@ -1,7 +1,5 @@
 """Find the settings in NEW that still contain an address, a subnet or a name which the change removes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from ipaddress import IPv4Interface, IPv6Interface
 

@@ -1,7 +1,5 @@
 """Trace the connection from a node to a storage server, which may be outside the input."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

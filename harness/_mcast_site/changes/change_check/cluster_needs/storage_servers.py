@@ -1,7 +1,5 @@
 """Require that the nodes keep the storage servers that NEW still configures, and reach the new servers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property

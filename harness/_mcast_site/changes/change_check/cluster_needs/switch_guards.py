@@ -1,7 +1,5 @@
 """Evaluate port security, ARP inspection, BPDU guard and the routers' access lists against the nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 
 from _mcast.net.protocols.firewall.conditions import Field

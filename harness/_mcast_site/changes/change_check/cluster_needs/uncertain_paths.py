@@ -4,8 +4,6 @@ Of the matches of a policy route, only the source prefix of a RouterOS rule is e
 assumed to apply to every packet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from ipaddress import IPv4Network
 

@@ -1,7 +1,5 @@
 """Doubt the changes that can affect a server whose address comes from a file that the model does not read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast_site.ingest.bundles.service_files import all_files, is_ceph_file

@@ -1,7 +1,5 @@
 """Trace the tunnels of the VXLAN zones of Proxmox VE between the nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import permutations
 

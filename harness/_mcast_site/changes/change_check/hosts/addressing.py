@@ -1,7 +1,5 @@
 """Compare the routes of a host before and after a change, and find the conflicts of its new addresses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache

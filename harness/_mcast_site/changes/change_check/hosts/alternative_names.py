@@ -3,8 +3,6 @@
 pve-firewall translates such a name since release 6.0.2, but the files do not show to which card it belongs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -3,8 +3,6 @@
 A changed file is always reported. An unchanged file is reported only if the running site has not tested it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 from functools import cached_property

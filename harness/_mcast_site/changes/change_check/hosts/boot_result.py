@@ -1,7 +1,5 @@
 """The part of a change's report that comes from booted hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Evaluate the changes to hosts and to the cluster configuration, and name the responsible lines."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Report the changed lines of the cluster configuration that no simulation covers."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 The checks use the resolved interfaces, so they apply to every configuration format.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Compare two versions of the rules that a firewall front end compiles, and name the responsible lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, replace
 

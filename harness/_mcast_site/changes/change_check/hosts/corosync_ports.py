@@ -1,7 +1,5 @@
 """Describe the packets to corosync's ports that no member sends, which a firewall may therefore drop."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast.config.cluster import ClusterConfig, Transport

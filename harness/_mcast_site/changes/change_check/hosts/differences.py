@@ -1,7 +1,5 @@
 """The types with which the comparison of a host describes the rest of the site, and its own results."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Compare two versions of a host's firewall, and report the changed lines that drop more packets."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import asdict, replace

@@ -1,7 +1,5 @@
 """Compare the files of firewalld before and after a change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from _mcast_site.ingest.configs.base.notes import NoteCode

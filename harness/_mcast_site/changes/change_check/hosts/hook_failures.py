@@ -4,8 +4,6 @@ The original ifupdown abandons a stanza at its first failing hook (``execute_opt
 ifupdown2 logs a warning, and runs the remaining hooks (addons/usercmds.py).
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 
 from _mcast.assumptions import AssumptionCode

@@ -1,7 +1,5 @@
 """Report the VLAN-aware bridges that ifupdown2 ignores after a change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -1,7 +1,5 @@
 """The properties by which two versions of a host are compared: settings, addresses and used interfaces."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import product
 

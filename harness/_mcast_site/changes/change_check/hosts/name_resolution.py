@@ -3,8 +3,6 @@
 The needs trace corosync's links with each node's own file. This module reports the other effects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption

@@ -4,8 +4,6 @@ Programs reject a key that is no longer private, or a file that other users may 
 run as root fails if it can no longer read a file. ``boot_doubts`` reports a change of the execute permission.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from stat import S_IRGRP, S_IROTH, S_IWGRP, S_IWOTH
 

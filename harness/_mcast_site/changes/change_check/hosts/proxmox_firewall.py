@@ -4,8 +4,6 @@ With ``nftables: 1``, a node has the default rules of proxmox-firewall, which is
 like pve-firewall. Both firewalls are assumed to filter every guest interface.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Find the firewall and SDN files of Proxmox VE in the input, and report their lines."""
 
-from __future__ import annotations
-
 import posixpath
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

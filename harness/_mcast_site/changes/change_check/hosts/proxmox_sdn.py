@@ -1,7 +1,5 @@
 """Compare the SDN zones and VNets, from which Proxmox VE generates the guest bridges of all nodes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple

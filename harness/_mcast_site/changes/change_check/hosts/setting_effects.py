@@ -1,7 +1,5 @@
 """The possible effects of the host settings that tracing a frame does not evaluate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -4,8 +4,6 @@ The comparison does not depend on files, lines or interface names. It asks throu
 address and each guest reaches the network, and looks up all other settings in ``EFFECTS``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Find the changes that a booted node cannot test, so that a report does not advise a boot for them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

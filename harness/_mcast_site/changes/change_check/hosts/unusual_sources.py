@@ -4,8 +4,6 @@ They concern an interface that no route uses, such as that of a storage network.
 from another subnet needs an asymmetric path, and so does a packet from its subnet on another interface.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import IPv4Interface, IPv4Network
 

@@ -1,7 +1,5 @@
 """Validate the typed values of a host's interfaces, whichever configuration format they come from."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from ipaddress import ip_interface

@@ -1,7 +1,5 @@
 """Store the conditions under which a diagnosis has reproduced a fault in the index of its fix."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

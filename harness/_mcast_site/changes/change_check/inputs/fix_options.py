@@ -1,7 +1,5 @@
 """Store the site options in a written fix, and combine them with those that the user specifies later."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Complete a folder that contains only the files that differ from OLD."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 At boot, Proxmox VE moves interfaces.new over interfaces, and host.fw.new over host.fw.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Mapping

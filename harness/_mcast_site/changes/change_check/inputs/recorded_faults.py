@@ -4,8 +4,6 @@ The index of a fix lists the evidence of the diagnosis beside the configurations
 That evidence is expected to show a fault, and needs no second diagnosis.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

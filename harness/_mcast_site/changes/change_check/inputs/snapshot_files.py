@@ -1,7 +1,5 @@
 """Loads the OLD and NEW arguments of ``mcast check-change``, and pairs the two versions of each file."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Callable, Collection, Iterator

@@ -3,8 +3,6 @@
 A routine edit, which cannot affect a need, only becomes an assumption.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from stat import S_IXUSR

@@ -5,8 +5,6 @@ lists the inputs of the fix, and stands for them as OLD. It also holds the site 
 under which the diagnosis has reproduced the fault.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import posixpath
@@ -76,7 +74,7 @@ class FixIndex:
                 if data["version"] == _VERSION_WITH_CONDITIONS:
                     conditions = conditions_from_data(data["conditions"])
                 return cls(inputs=inputs, originals=originals, options=options, conditions=conditions)
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             pass
         raise InputFileError(f"{path} is damaged or has an unknown format; write the fix again")
 

@@ -1,7 +1,5 @@
 """Find the traffic that a change to an access list starts to drop."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import cache, partial

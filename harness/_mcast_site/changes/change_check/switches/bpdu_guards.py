@@ -1,7 +1,5 @@
 """Decide whether a setting for host ports, such as a BPDU guard, may apply to a link between switches."""
 
-from __future__ import annotations
-
 from _mcast_site.ingest.configs.base.line_rules import Effect
 from _mcast_site.ingest.configs.base.line_scope import ports_of
 from _mcast_site.model.switch_settings.features import WHOLE_SWITCH

@@ -1,7 +1,5 @@
 """The two versions of one switch, and the changed lines that are responsible for their differences."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Report what the changed statements of a switch do while they are entered, by the table of effects."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

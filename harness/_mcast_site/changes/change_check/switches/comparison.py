@@ -1,7 +1,5 @@
 """Compare the resolved state of all switches before and after a change."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The broadcast domains of a switched network."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass

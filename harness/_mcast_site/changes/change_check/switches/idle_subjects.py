@@ -3,8 +3,6 @@
 The results are subjects, which are the names under which ``LineCoverage`` records configuration lines.
 """
 
-from __future__ import annotations
-
 from itertools import product
 
 from _mcast_site.ingest.configs.base.line_coverage import LineCoverage, LineStatus

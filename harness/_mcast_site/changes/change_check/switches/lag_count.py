@@ -4,8 +4,6 @@ Juniper documents the statement as the number of interfaces, with none by defaul
 numbers in their names is not verified, so a high number alone is only a doubt.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from _mcast_site.ingest.configs.switches.junos_lags import read_lag_count

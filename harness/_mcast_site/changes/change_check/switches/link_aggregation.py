@@ -1,7 +1,5 @@
 """Evaluate the changes to a LAG that depend on its other members, its MLAG peer or its far end."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property

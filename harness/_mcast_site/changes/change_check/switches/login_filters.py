@@ -3,8 +3,6 @@
 The other checks ignore the settings and access lists for logins, because they do not affect forwarding.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast_site.ingest.configs.base.classify import defined_names, login_filter, rule_for

@@ -1,7 +1,5 @@
 """Describe the removals that separate endpoints, and name the lines that are responsible for them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Compare the IGMP and MLD settings of a switch, and find the differences that the simulation cannot show."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import fields, replace

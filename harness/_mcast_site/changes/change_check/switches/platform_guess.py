@@ -1,7 +1,5 @@
 """Decide whether the result of a change could depend on a platform that was not identified with certainty."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast_site.ingest.configs.read import Configuration, read

@@ -1,7 +1,5 @@
 """Evaluate the changes to the spanning tree protocol and to the time for which ports block after link-up."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import asdict
 from typing import NamedTuple

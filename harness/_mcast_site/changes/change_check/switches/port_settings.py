@@ -4,8 +4,6 @@ The devices behind most ports are unknown. A change to such a port passes only i
 such as a larger MTU or an additional permit entry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple

@@ -5,8 +5,6 @@ assumed to keep their tags. A change therefore removes a path if two endpoints o
 in different domains. Names and VLAN IDs do not matter otherwise, so a consistent renumbering is no loss.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Recognise the removed statements that served only a VLAN which the same change deletes."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from ipaddress import IPv4Network
 

@@ -1,7 +1,5 @@
 """Evaluate the added and removed static routes of a switch."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from dataclasses import asdict
 from ipaddress import IPv4Network

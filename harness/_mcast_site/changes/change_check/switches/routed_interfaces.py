@@ -4,8 +4,6 @@
 subinterfaces, address conflicts, and the filters and MTUs of all layer 3 interfaces.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, ip_interface

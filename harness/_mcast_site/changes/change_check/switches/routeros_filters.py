@@ -1,7 +1,5 @@
 """Compare the firewall rules of a RouterOS device as sets of packets, like the firewall of a host."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import asdict

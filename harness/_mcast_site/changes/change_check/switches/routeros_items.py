@@ -1,7 +1,5 @@
 """Relate the changed properties of a RouterOS configuration to their items, and lists to their users."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterator, Sequence
 

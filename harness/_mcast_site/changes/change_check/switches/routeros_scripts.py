@@ -3,8 +3,6 @@
 Most scripts only log, send notifications or make backups. A command that is not recognised counts as harmful.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Determine which destinations a changed static route or loopback address can affect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network

@@ -1,7 +1,5 @@
 """Evaluate the changed switch statements that the device model does not store, by the table of effects."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from functools import cached_property
 from ipaddress import IPv4Network

@@ -4,8 +4,6 @@ NX-OS calls them type 1 consistency parameters. While one of them differs, the s
 of the vPC, or all its legs if the setting is global.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict, replace
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Find the question about unknown ports or missing switches on which a verdict depends."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -3,8 +3,6 @@
 A written fix has the conditions of its diagnosis. For any other change, they are inferred from the evidence.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast_site.diagnosis.topics.multicast.delivery_findings import find_cluster_loss_at_expiry

@@ -1,7 +1,5 @@
 """Find the links of hosts whose switch ports the input does not show, and the ports that could be theirs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass

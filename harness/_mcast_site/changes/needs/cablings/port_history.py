@@ -1,7 +1,5 @@
 """Compare switch ports by their settings in all states of a change."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 

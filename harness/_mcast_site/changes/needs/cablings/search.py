@@ -4,8 +4,6 @@ The alternatives differ from the chosen cabling in the port of one link, or in t
 suffices to show a disagreement, because any port that can harm a link impairs one of the link's needs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial

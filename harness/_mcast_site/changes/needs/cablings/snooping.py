@@ -1,7 +1,5 @@
 """Find the guess about snooping that keeps the multicast of OLD in the model from behaving as it should."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

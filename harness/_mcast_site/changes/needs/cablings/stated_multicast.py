@@ -4,8 +4,6 @@ If the profiles lose multicast that works, either the switches flood it, or the 
 model floods, which gives the result of both explanations as long as the conditions for snooping are the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

@@ -1,7 +1,5 @@
 """The requirements of corosync on its own host, which show only at a restart or after a failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.config.cluster import Transport

@@ -3,8 +3,6 @@
 The kernel rejects such an address. That is not a certain fault, because a network tool may reset the sysctl.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 

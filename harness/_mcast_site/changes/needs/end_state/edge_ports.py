@@ -1,7 +1,5 @@
 """Find the switch ports that may lead to devices which are not in the input, such as a router."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple

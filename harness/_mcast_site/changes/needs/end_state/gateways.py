@@ -4,8 +4,6 @@ A gateway that is not in the input stays where it is in OLD: behind a port of th
 of its users share. It keeps its cable and its VLAN tag.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

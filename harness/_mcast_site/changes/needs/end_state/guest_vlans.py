@@ -3,8 +3,6 @@
 A guest can migrate to any node, so a VLAN that only most nodes reach indicates a forgotten port or bridge.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace

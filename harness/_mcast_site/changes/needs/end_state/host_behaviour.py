@@ -3,8 +3,6 @@
 The needs are evaluated again with such a host, so that a change is doubted only if it depends on the host.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the interfaces of the nodes that may lose their DHCP server or IPv6 router in a change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import fields, replace
 from functools import cached_property

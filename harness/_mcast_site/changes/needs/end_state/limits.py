@@ -1,7 +1,5 @@
 """The assumptions under which the addresses and interfaces of the nodes count as working after a change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode

@@ -1,7 +1,5 @@
 """Decide whether the MLAG pairs to which the nodes' bonds are connected still act as one switch."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast_site.ingest.site_network.hosts import Exit

@@ -1,7 +1,5 @@
 """Combine the requirements of the nodes' addresses and hosts into needs, before and after a change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 The services that use an address are unknown, so firewalls are not evaluated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network

@@ -4,8 +4,6 @@ The model counts such an interface as working, because something else may start 
 evidence of that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast.assumptions import AssumptionCode

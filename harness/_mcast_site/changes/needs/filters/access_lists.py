@@ -1,7 +1,5 @@
 """Find the access lists on the paths from a node to a device that may be outside the input."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

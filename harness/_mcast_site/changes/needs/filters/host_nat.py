@@ -1,7 +1,5 @@
 """Find the hosts' NAT rules that divert a connection, or give it a source address that corosync rejects."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 

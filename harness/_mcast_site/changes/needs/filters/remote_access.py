@@ -1,7 +1,5 @@
 """Decide whether a filter makes the default gateway useless to a node or a guest."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network, IPv6Address, IPv6Interface
 

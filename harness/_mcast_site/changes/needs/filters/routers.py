@@ -1,7 +1,5 @@
 """Apply the firewalls and the NAT rules of the routers on its path to a routed connection."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Determine which state the hooks and the boot scripts of a host can change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast_site.collect.boot_scripts import BOOT_SCRIPTS, parse_boot_scripts

@@ -1,7 +1,5 @@
 """Evaluate the packets for which a change opens a firewall, after the hooks of the host have run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address

@@ -1,7 +1,5 @@
 """Find the hooks, scripts and sysctl files that may recreate a fault which a change removes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

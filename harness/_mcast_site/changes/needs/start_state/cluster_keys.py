@@ -1,7 +1,5 @@
 """Determine which nodes have another corosync key, and from which nodes a fix copies the usual key."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Give OLD the duplicate addresses that a written fix removes from guests or other devices."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from _mcast_site.diagnosis.topics.hosts.identities import STATIC_STATES, find_mac_owner

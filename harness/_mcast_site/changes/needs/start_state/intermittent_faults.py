@@ -1,7 +1,5 @@
 """Find the properties of a faulty cluster that depend on the instant at which they are recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from ipaddress import ip_network
 

@@ -1,7 +1,5 @@
 """Check that the state from which a change starts shows the health that the evidence of the site shows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations

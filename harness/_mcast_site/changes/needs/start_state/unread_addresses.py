@@ -1,7 +1,5 @@
 """Find the addresses that a host may get from a file whose settings the model does not read."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The status is determined by the rules in ``setting_effects``. A line that matche
 "not understood".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

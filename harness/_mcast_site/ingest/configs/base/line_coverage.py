@@ -4,8 +4,6 @@ A line is "not understood" by default. It counts as "used" only if a parser stor
 "without influence" only if a parser or a rule in ``line_rules`` marks it explicitly.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field

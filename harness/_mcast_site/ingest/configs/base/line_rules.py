@@ -1,7 +1,5 @@
 """The types and patterns that classify switch statements. The table of rules is in ``setting_effects``."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Determine the ports, VLANs and kinds of traffic to which an unmodelled line of a switch can apply."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

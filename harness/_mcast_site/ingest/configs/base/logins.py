@@ -1,7 +1,5 @@
 """Parse the statements of a switch that decide whether administrators can log in remotely."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum, auto
 

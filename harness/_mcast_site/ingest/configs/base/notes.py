@@ -1,7 +1,5 @@
 """The parsers' notes on which later stages base a decision."""
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

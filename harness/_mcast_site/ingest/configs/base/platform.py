@@ -1,7 +1,5 @@
 """The definition of a supported platform: how to recognise and parse its configurations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ On some platforms, each VLAN definition lists its member ports. The VLANs of a p
 VLAN definitions.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

@@ -3,8 +3,6 @@
 Other features are stored in the parsed ``Device``, but their configuration lines are reported as assumptions.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 
 

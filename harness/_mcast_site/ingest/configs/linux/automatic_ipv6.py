@@ -1,7 +1,5 @@
 """Find the interfaces whose files enable DHCPv6 or SLAAC. The device model does not store such addresses."""
 
-from __future__ import annotations
-
 import re
 
 from ..base.line_coverage import LineCoverage

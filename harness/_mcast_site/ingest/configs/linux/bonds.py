@@ -1,7 +1,5 @@
 """Bond settings, using the kernel's names and numeric values (Documentation/networking/bonding.rst)."""
 
-from __future__ import annotations
-
 import re
 from ipaddress import IPv4Address
 

@@ -5,8 +5,6 @@ NetworkManager ``multicast-querier`` (ip-link(8), bridge(8), nm-settings(5)). Th
 hundredths of a second.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from _mcast_site.model.devices import Settings, Value

@@ -4,8 +4,6 @@ Spaces, hyphens and underscores in a key are equivalent, and the last value of a
 No other value is kept, because the file can contain keys and passwords.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterable, Iterator, Mapping

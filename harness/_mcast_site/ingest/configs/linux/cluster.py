@@ -7,8 +7,6 @@ Each setting is recorded as a clause, whose context is its section, its name, an
 belongs to. ``clause_key`` returns the first two.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence

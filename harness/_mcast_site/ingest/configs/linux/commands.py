@@ -5,8 +5,6 @@ In any other form, its probable effect is stored, but its line is marked as not 
 The exceptions are ovs-vsctl, ifconfig, route and veth pairs, which a check of a repair doubts instead.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

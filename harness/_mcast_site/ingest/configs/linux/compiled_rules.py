@@ -1,7 +1,5 @@
 """The iptables rules that result from the files of a firewall front end, each with its source lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -4,8 +4,6 @@ A line can contain several settings, can be repeated by a template, and can depe
 relevance. The most severe status of each line is finally recorded in ``LineCoverage``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field

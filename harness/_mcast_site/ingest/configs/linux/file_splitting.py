@@ -5,8 +5,6 @@ with the file name (``==> FILE <==``, ``# /etc/systemd/...``), or at a line that
 format.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

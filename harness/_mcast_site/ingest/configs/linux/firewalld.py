@@ -5,8 +5,6 @@ belongs to the zone of its source, or else of its interface, or else to the defa
 rich rules by priority, denies before it allows, and ends with its target. Forwarded traffic is not compiled.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

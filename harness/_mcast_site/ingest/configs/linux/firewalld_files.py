@@ -1,7 +1,5 @@
 """Parse the files in /etc/firewalld into elements that know their lines."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

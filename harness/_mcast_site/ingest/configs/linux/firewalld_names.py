@@ -1,7 +1,5 @@
 """The stock zones and common stock services of firewalld 1.3, and the names of its ICMP types."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from .proxmox.names import ICMP_NAMES

@@ -1,7 +1,5 @@
 """Decide whether the interface that a hook configures exists when ifupdown runs that hook at boot."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field

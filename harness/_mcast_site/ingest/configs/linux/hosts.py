@@ -1,7 +1,5 @@
 """Dispatch Linux host and cluster files to their parsers. The input may contain several files of a host."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -7,8 +7,6 @@ interface as a bridge. The keys are documented in initscripts' sysconfig.txt, nm
 ifcfg(5). The files are parsed as text and never executed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

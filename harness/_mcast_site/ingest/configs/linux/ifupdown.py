@@ -4,8 +4,6 @@ The syntax follows interfaces(5) of ifupdown and ifupdown2. A stanza extends to 
 ``parse_option`` parses its lines. Hook commands are parsed after all options because they run later.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from itertools import pairwise

@@ -4,8 +4,6 @@ The options are documented in bridge-utils-interfaces(5), in ifupdown2's ifupdow
 ifenslave, vlan and openvswitch-switch. Option names may use hyphens or underscores.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The rules are those of NetworkManager 1.42. It derives a missing ID and UUID from the name of the file.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

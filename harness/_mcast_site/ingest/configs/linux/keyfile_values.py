@@ -4,8 +4,6 @@ The rules are those of NetworkManager 1.42. It reads a number with a leading zer
 invalid values with the default, or rejects the whole profile.
 """
 
-from __future__ import annotations
-
 import re
 from ipaddress import IPv4Address, IPv6Address
 

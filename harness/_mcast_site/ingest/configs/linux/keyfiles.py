@@ -4,8 +4,6 @@ Each file starts with ``[connection]``. A port refers to its bridge or bond with
 either by interface name or by connection UUID.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 

@@ -5,8 +5,6 @@ example, a port option may be set on the port or on its bridge, in the same file
 therefore built only after all files have been parsed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ Each file starts with ``network:``, and later files extend earlier files. The on
 netplan is ``openvswitch: {mcast-snooping: ...}``, so kernel bridges keep their defaults.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ The syntax follows systemd.netdev(5) and systemd.network(5). ``[Bridge]`` config
 file and a port in a .network file. Each file starts with ``[NetDev]`` or ``[Match]``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
 

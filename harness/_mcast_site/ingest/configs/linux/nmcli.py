@@ -4,8 +4,6 @@
 report the current state: addresses, MTUs, and the bridge or bond of each port.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

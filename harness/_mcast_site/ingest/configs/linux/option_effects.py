@@ -6,8 +6,6 @@ that can affect interfaces other than its own, such as a routing rule, is delibe
 it is harmless.
 """
 
-from __future__ import annotations
-
 from ..base.line_rules import Effect, Impact, Rule
 
 _ON = r"(?:yes|true|on|1)"

@@ -5,8 +5,6 @@ option name is matched in lower case, without punctuation and without a prefix s
 entry covers the spellings of all formats.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from ipaddress import ip_address

@@ -4,8 +4,6 @@
 quoted or unquoted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """Parser for the Open vSwitch columns that ``ovs-vsctl set`` changes (ovs-vswitchd.conf.db(5))."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

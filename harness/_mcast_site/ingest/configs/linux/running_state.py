@@ -5,8 +5,6 @@ omits counters, timers and default values. Assumptions can therefore quote its l
 an unchanged host are equal. It is never parsed or executed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

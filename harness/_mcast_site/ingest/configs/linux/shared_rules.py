@@ -5,8 +5,6 @@ influence only if both adding and removing the setting leave cluster traffic unc
 fails or recovers.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from ipaddress import IPv4Network, IPv6Network, ip_network

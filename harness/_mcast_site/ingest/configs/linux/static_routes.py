@@ -3,8 +3,6 @@
 The functions do not decide the status of a line, because the simulation does not use routes.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from ipaddress import ip_address, ip_network

@@ -6,8 +6,6 @@ range. Functions, conditions and expressions are marked as not understood, as ar
 them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

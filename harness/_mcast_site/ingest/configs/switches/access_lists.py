@@ -1,7 +1,5 @@
 """Check whether a Cisco or Arista access list may drop multicast traffic."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv4Network
 

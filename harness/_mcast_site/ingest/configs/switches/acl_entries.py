@@ -4,8 +4,6 @@ An access list is converted completely or not at all, because omitting one entry
 later entries.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
@@ -194,7 +192,7 @@ def _add_entry(platform: str, found: AccessList, setting: Setting, text: str) ->
     words = deque(word for word in match["rest"].split() if word not in _LOGGING)
     try:
         entries = _rule(words) if text.startswith("rule") else _entry(words, platform)
-    except (ValueError, IndexError, KeyError):
+    except ValueError, IndexError, KeyError:
         entries = []
     action = match["rest"].partition(" ")[0]
     if setting.is_no or action not in {"permit", "deny"}:
@@ -212,7 +210,7 @@ def strictest_entries(rule: Sequence[str]) -> list[AclEntry]:
     words = deque(word for word in rule if word not in _LOGGING)
     try:
         entries = _entry(words, "cisco-ios")
-    except (ValueError, IndexError, KeyError):
+    except ValueError, IndexError, KeyError:
         protocol = _PROTOCOLS.get("".join(rule[1:2]), "")
         return [AclEntry(action="deny", protocol=protocol)] if rule[0] == "deny" else []
     return entries if rule[0] == "deny" or (rule[0] == "permit" and not words) else []
@@ -360,7 +358,7 @@ def switch_rule(values: Mapping[str, str]) -> AclEntry | None:
                 fields[key] = [_protocol(value)]
             elif key not in {"switch", "comment"} and (key, value) not in _NEUTRAL_PROPERTIES:
                 return None
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         return None
     return next(iter(_combine(fields)), None)
 
@@ -378,7 +376,7 @@ def _junos_filters(index: SettingIndex) -> dict[str, AccessList]:
     for sequence, ((name, _), term) in enumerate(terms.items()):
         try:
             entries = _junos_term([match for _, match in term])
-        except (ValueError, KeyError):
+        except ValueError, KeyError:
             entries = []
         if not entries:
             lists[name].widen(term[0][0], sequence, [] if _discards(term) else [_PERMIT_ALL])

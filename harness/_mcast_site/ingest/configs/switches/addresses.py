@@ -4,8 +4,6 @@ The spellings of all vendors are accepted on every platform, because the platfor
 misdetected.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from ipaddress import IPv4Interface

@@ -1,7 +1,5 @@
 """Parses a switch's LACP modes, multi-chassis LAGs (MLAG, vPC, VLT and VSX) and stack members."""
 
-from __future__ import annotations
-
 from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.vlan_ranges import vlans
 from ..base.ports import parse_port_list

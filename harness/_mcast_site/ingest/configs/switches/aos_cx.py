@@ -6,8 +6,6 @@ to the VLAN interface. It requires ``ip igmp enable`` and an address, and then r
 querier`` is set. LAG membership and the MTU are configured on the member ports.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, state, vlan_subject

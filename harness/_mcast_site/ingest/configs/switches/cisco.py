@@ -7,8 +7,6 @@ IGMP timer on an interface does not imply that the interface sends queries. A ro
 interfaces that run PIM.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache

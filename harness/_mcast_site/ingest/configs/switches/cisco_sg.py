@@ -6,8 +6,6 @@ snooping vlan 44`` (300 Series Administration Guide, "Multicast"). Eltex MES swi
 line.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast_site.model.devices import Device, Groups, State

@@ -5,8 +5,6 @@ each VLAN, or in all VLANs with ``global-enable``. The snooping querier works on
 does not imply IGMP: an interface sends queries only if it has ``igmp enable``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from _mcast_site.model.devices import Device, Feature, Groups, State, state

@@ -3,8 +3,6 @@
 By default, every port is in VLAN 1 and every trunk carries VLAN 1.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from ipaddress import ip_address
@@ -212,7 +210,7 @@ def _listed_groups(words: Sequence[str]) -> list[str]:
     try:
         first = int(ip_address(words[0]))
         last = int(ip_address("".join(words[2:]))) if words[1:2] == ["to"] else first
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         return []
     if last - first >= _MAX_GROUPS or words[1:2] not in ([], ["to"]):
         return []

@@ -6,8 +6,6 @@ its ports. On OS10, snooping is on by default since 10.4.3, and each port lists 
 querier is configured per VLAN and uses the VLAN's address as its source.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

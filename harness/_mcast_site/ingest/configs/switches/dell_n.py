@@ -5,8 +5,6 @@ and of N2000 to N4000. Blocks are not indented and end with ``exit``. DNOS 6 sno
 The default of the older switches is unknown. The querier must be enabled separately for each VLAN.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, vlan_subject

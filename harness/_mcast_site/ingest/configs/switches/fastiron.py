@@ -7,8 +7,6 @@ querier. Each VLAN lists its ports, and VLAN interfaces are numbered independent
 (``router-interface ve 7``).
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import (

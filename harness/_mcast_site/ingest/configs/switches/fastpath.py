@@ -11,8 +11,6 @@ A port is an untagged member of VLAN 1 until it is removed. Participation "auto"
 the port then joins the VLAN only through GVRP.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ equivalent to ``ip igmp snooping vlan 44 immediate-leave``. MLD uses the same co
 ``ipv6 mld snooping``.
 """
 
-from __future__ import annotations
-
 from _mcast_site.model.devices import Groups, state
 from _mcast_site.model.vlan_ranges import vlans
 from .interfaces import is_address, parse_integer, parse_numeric_setting

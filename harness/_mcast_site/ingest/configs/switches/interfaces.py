@@ -4,8 +4,6 @@ These commands cover ports, addresses, PIM, IGMP and names, and mean the same on
 Vendor-specific commands are handled by the platform parsers.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

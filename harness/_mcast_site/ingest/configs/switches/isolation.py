@@ -1,7 +1,5 @@
 """Parses the switch features that isolate ports within a VLAN: protected ports, private VLANs and SPAN."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device, Port

@@ -7,8 +7,6 @@ snooping in all VLANs. If a complete configuration lacks that statement, snoopin
 configuration lacks it, the state is unknown.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device, State, vlan_subject

@@ -7,8 +7,6 @@ statements. The syntax follows the Junos CLI user guide ("configuration groups")
 ``interface-range``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Read the number of aggregated Ethernet interfaces that a Junos configuration creates and uses."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

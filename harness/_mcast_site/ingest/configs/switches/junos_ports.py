@@ -1,7 +1,5 @@
 """Parser for Junos interfaces: switch ports, LAGs and layer 3 interfaces."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast.assumptions import AssumptionTopic

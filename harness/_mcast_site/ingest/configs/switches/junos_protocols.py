@@ -1,7 +1,5 @@
 """Parser for Junos snooping, querier and multicast routing settings."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import (

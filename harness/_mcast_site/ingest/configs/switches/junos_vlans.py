@@ -1,7 +1,5 @@
 """Parser for Junos VLANs: their names, IDs and member ports."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from _mcast.assumptions import AssumptionTopic

@@ -5,8 +5,6 @@ reproduced. The feature's configuration line is still reported as an assumption,
 drop additional traffic.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

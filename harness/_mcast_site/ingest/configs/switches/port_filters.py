@@ -1,7 +1,5 @@
 """Reads the features that drop some of a port's traffic: storm control, IGMP filters and access lists."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping

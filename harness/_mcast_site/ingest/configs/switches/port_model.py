@@ -2,8 +2,6 @@
 has run.
 """
 
-from __future__ import annotations
-
 from _mcast_site.model.devices import Device, Port, RoutedInterface
 from _mcast_site.model.switchports import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import format_ranges, vlans

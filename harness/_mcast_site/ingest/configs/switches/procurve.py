@@ -5,8 +5,6 @@ a VLAN enables both snooping and the querier. The querier sends queries only if 
 VLAN lists its ports, and "trunk" means a LAG.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, Vlan, state, vlan_subject

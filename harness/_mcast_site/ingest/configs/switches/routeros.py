@@ -5,8 +5,6 @@ configured per bridge. Snooping and the querier are off by default, and VLAN set
 ``vlan-filtering``.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Addresses, protocols, ports and connection states become conditions. Every other
 interfaces and lists, becomes an unknown match. ``routeros_forwarding`` resolves these for single packets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

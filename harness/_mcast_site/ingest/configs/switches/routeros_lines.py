@@ -4,8 +4,6 @@ One line sets several properties, so each property is recorded as a separate cla
 only if each of its properties is either stored or harmless.
 """
 
-from __future__ import annotations
-
 import re
 from ipaddress import IPv4Interface
 

@@ -4,8 +4,6 @@ A list contains the members of the lists in ``include``, without the members of 
 its own entries in ``/interface list member``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from .routeros_tables import MenuTables, Row

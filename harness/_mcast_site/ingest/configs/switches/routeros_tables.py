@@ -6,8 +6,6 @@ it can be the first command that mentions a row. The syntax follows the output o
 documentation on the command line and scripting.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The settings of a bridge apply to all its VLANs and to both IGMP and MLD. Its qu
 which reach only the bridge's own VLAN.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from copy import deepcopy
 from dataclasses import replace

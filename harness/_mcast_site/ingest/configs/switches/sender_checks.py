@@ -1,7 +1,5 @@
 """Read the ARP inspection and the port security of IOS, NX-OS and EOS, whose effect depends on the hosts."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from _mcast_site.model.vlan_ranges import vlans

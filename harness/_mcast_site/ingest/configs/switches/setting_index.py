@@ -5,8 +5,6 @@ statement configures. Most port features consist of a single statement whose spe
 so these features are read from this index.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -2,8 +2,6 @@
 VLAN and SVI.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.model.devices import Device

@@ -5,8 +5,6 @@ delimiter and a certificate to ``quit``. If pasted text has lost all its indenta
 ``interface`` line belong to that interface, up to ``exit`` or the next top-level command.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The statements of block-structured configurations, and their recording in ``LineCoverage``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field

@@ -6,8 +6,6 @@ view. The syntax follows the output of ``display current-configuration`` and the
 guides.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 A continuation line gets the same parse status, such as used or not understood, as the line that it continues.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -3,8 +3,6 @@
 Sections and keys may be repeated, and every occurrence is significant.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The interpreter follows the hierarchy level, completes abbreviations, and resolv
 statement paths. Its callers store the statements, and must report each command that they cannot apply.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

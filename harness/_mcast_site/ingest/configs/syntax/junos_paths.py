@@ -6,8 +6,6 @@ lines after it. ``junos_commands`` interprets the commands. The syntax follows t
 the output of ``show configuration``, including ``| display set``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

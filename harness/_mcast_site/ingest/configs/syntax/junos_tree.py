@@ -4,8 +4,6 @@ Accessors such as ``JunosNode.take`` mark nodes as used. The status of each line
 block, is derived from these marks afterwards.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Detect excessive nesting in a text of any format, before the much slower detection of its format."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast.scenario.source.reader import MAX_DEPTH

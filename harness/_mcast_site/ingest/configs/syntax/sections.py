@@ -9,8 +9,6 @@ Terminal sessions are also supported. Their prompts show whether a line was type
 The syntax follows running configurations and terminal sessions from these vendors.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ inherit from another template, and the settings of an interface take precedence 
 NX-OS applies a port profile only if the profile has ``state enabled``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

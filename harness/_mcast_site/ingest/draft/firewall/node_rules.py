@@ -4,8 +4,6 @@ A scenario node has a single interface, so rules for the host's cluster interfac
 name of that single interface.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -5,8 +5,6 @@ everything is then assumed to apply to lo, which is usually the case. ``ebtables
 ``.fw`` files and the status of ufw and firewalld are recognised only so that the scenario can report them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import lru_cache

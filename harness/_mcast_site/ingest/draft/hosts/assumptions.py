@@ -5,8 +5,6 @@ reports an assumption wherever the host's real interfaces differ from this model
 configured host produces no assumptions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from ipaddress import IPv4Interface
 

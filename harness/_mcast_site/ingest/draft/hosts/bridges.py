@@ -2,8 +2,6 @@
 or port names.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

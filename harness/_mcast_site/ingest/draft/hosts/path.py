@@ -1,7 +1,5 @@
 """The interfaces between a node's cluster address and its physical link, and their configuration lines."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase

@@ -3,8 +3,6 @@
 This covers interfaces that are down, missing cluster addresses, and kernel settings.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ has its default value or a rule in this module shows that it has no effect. Newl
 therefore reported by default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import fields, replace
 

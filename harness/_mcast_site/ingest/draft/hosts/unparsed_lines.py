@@ -1,7 +1,5 @@
 """Report the lines of a host's configuration that were not understood."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from _mcast.assumptions import Assumption, AssumptionCode

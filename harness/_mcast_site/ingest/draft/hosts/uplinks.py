@@ -4,8 +4,6 @@ On Proxmox VE, the address is on a bridge whose port is a bond. A VLAN interface
 layers.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -11,8 +11,6 @@ A bridge on top of a VLAN interface becomes a bridge with a single VLAN, which i
 A plain bridge that receives no tagged frames becomes a bridge without VLANs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 

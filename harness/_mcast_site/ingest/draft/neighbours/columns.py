@@ -6,8 +6,6 @@ A line of dashes under the heading may locate the columns more precisely than th
 wrap to the next line or are truncated with dots. RouterOS also has a ``key=value`` format.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import pairwise

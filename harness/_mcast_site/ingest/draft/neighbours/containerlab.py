@@ -1,7 +1,5 @@
 """Parses the links of a containerlab topology file."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -4,8 +4,6 @@ All formats use ``key: value`` lines, but with different keys. In most of them, 
 port. On NX-OS it starts with the chassis ID, and Arista EOS prints the port once for all its neighbours.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Converts neighbour tables and cabling files to facts for the diagnosis."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

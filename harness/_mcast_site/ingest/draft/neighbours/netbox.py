@@ -1,7 +1,5 @@
 """Parses the cables in a NetBox export: CSV from the web interface, or JSON from the REST API."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json
@@ -55,7 +53,7 @@ def read(text: str, source: str) -> Evidence:
     found = Evidence()
     try:
         cables = list(_json_cables(text, source, found) if _JSON.match(text) else _csv_cables(text))
-    except (ValueError, RecursionError, csv.Error):
+    except ValueError, RecursionError, csv.Error:
         found.ignore(source, 0, "the cable export is ignored because it is damaged")
         return found
     for line, status, ends in cables:

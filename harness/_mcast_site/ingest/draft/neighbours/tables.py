@@ -4,8 +4,6 @@ Cisco's tables need special handling. LLDP truncates a long name so that the por
 either puts a long name on a separate line or truncates it. NX-OS appends a serial number.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 

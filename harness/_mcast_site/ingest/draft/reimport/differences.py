@@ -4,8 +4,6 @@ A re-import does not rewrite these parts, because the user may have corrected th
 contradict the input.
 """
 
-from __future__ import annotations
-
 import re
 import zlib
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reuses the physical connections from an earlier draft scenario when a changed configuration is imported."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

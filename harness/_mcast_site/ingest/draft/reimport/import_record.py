@@ -7,8 +7,6 @@ and is kept. If the record is missing, deleted assumptions are written again, wh
 ``switch_merge`` adds the settings of each switch to the record.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections import Counter

@@ -6,8 +6,6 @@ connections. The connections count as unedited if the record of the previous imp
 if they equal the simplified form without port names that earlier releases wrote.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping, Set

@@ -4,8 +4,6 @@ Only digests of the previously imported keys and values are available. They are 
 comment at the end of the scenario file.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ and ports that the user has edited. If a preserved value contradicts the importe
 added to the scenario.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

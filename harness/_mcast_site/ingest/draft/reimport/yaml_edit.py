@@ -1,7 +1,5 @@
 """Editing of YAML text that changes only the values that differ, and keeps all comments and formatting."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Finds switch settings that could affect the cluster's VLAN but are not included in the draft scenario."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 

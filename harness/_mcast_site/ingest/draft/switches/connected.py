@@ -1,7 +1,5 @@
 """The parsed switches of a site, together with the ports that hosts and links use."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property

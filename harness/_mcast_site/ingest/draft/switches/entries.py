@@ -1,7 +1,5 @@
 """Converts the ports, VLANs and filters of a parsed switch to the switch's definition in a scenario file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field

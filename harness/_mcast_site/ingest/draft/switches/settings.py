@@ -4,8 +4,6 @@ Only explicit settings are converted. The profile supplies the platform's defaul
 configuration settles a default that the profile can only assume.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from _mcast.scenario import profiles

@@ -4,8 +4,6 @@ A default that is not confirmed matters only when a link comes up. It is therefo
 whole scenario, but is cited under ``lines`` in place of a configuration line.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

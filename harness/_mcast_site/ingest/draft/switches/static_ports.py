@@ -1,7 +1,5 @@
 """Translates per-port settings (router ports, static groups, fast leave) to the ports of a draft."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from _mcast_site.ingest.configs.base.ports import parse_port_list

@@ -6,8 +6,6 @@ and "lis" are read as Polish or Czech, in which they name the following month.
 
 # ruff: noqa: RUF001  the Cyrillic and Greek letters are intended
 
-from __future__ import annotations
-
 import re
 
 MONTH = r"(?:[^\W\d_]{2,9}\.?|\d\d?[月월])"

@@ -1,7 +1,5 @@
 """Normalises the command names that appear in bundles and shell prompts."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.collect.commands import LISTINGS, find_command_line

@@ -1,7 +1,5 @@
 """Convert the entries that ``journalctl -o json`` prints to the text format that the log parsers read."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 
@@ -20,7 +18,7 @@ def as_log_line(text: str) -> str:
         message = entry["MESSAGE"]
         if isinstance(message, list):  # A message with unprintable characters is an array of bytes.
             message = bytes(message).decode(errors="replace")
-    except (ValueError, KeyError, TypeError, OverflowError, RecursionError):
+    except ValueError, KeyError, TypeError, OverflowError, RecursionError:
         return text
     program = entry.get("SYSLOG_IDENTIFIER") or entry.get("_COMM") or "unknown"
     if process := entry.get("_PID") or entry.get("SYSLOG_PID"):

@@ -3,8 +3,6 @@
 The messages of corosync and of the services around it are classified in ``cluster.logs``.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

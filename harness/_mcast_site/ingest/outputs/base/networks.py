@@ -1,7 +1,5 @@
 """Parse the IP addresses and networks that appear in command output."""
 
-from __future__ import annotations
-
 from ipaddress import ip_address
 
 from _mcast.net.addresses import parse_network, try_parse

@@ -1,20 +1,16 @@
 """Building blocks for parsers: format definitions, input blocks, parse state and value helpers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import pairwise
-from typing import ParamSpec
 
 from _mcast.net.addresses import try_parse
 from _mcast_site.facts import Fact, Place
 from _mcast_site.facts.gaps import Gap, GapKind
 from .text import Line
 
-_P = ParamSpec("_P")
 NEVER = r"(?!)"
 """The start pattern of a format that is recognised only by its command."""
 IGMP_COMMAND = r"(?i:^(?:do )?(?:sh|dis)\w* [^|]*\b(?:ig(?:mp?)?|igmpsnooping|mld)\b)"
@@ -56,7 +52,9 @@ class ParseContext:
         self.understood.add(line.number)
         return Place(source=self.block.source, line=line.number, verified=self.verified)
 
-    def add(self, at: Line | Place, kind: Callable[_P, Fact], /, *args: _P.args, **values: _P.kwargs) -> None:
+    def add[**P](
+        self, at: Line | Place, kind: Callable[P, Fact], /, *args: P.args, **values: P.kwargs
+    ) -> None:
         """Record a fact about the block's host. If ``at`` is an input line, also mark it as recognised."""
         values.update(where=self.block.host, at=self.at(at) if isinstance(at, Line) else at)
         self.facts.append(kind(*args, **values))

@@ -1,7 +1,5 @@
 """Split pdsh and clush output by host. These tools label each line or block with a host name."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The result of parsing pasted command output."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from _mcast_site.facts import Fact

@@ -1,7 +1,5 @@
 """Accessors for unvalidated JSON records."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from .output_format import ParseContext

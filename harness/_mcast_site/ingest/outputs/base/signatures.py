@@ -1,7 +1,5 @@
 """Recognises the signature of an email that surrounds pasted output."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Find status commands that printed nothing, because they hung or because their output was not copied."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

@@ -5,8 +5,6 @@ A parser accepts many lines without extracting anything from them, and ``find_sy
 exempts it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterable, Iterator
 

@@ -5,8 +5,6 @@ Pasted input is only ever treated as text. Control sequences that move the curso
 a journal in JSON are displayed as ordinary log lines.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

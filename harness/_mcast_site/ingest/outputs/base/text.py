@@ -1,7 +1,5 @@
 """Splitting of pasted text into lines, and detection of prompts and headings."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import lru_cache

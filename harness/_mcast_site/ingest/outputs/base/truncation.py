@@ -1,7 +1,5 @@
 """Find outputs that were truncated by a pager or ``head``. The missing part could hide a fault."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Sequence
 

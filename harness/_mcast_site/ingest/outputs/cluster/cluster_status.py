@@ -6,8 +6,6 @@ appears in ``pvecm status`` and ``pcs quorum status``. Also supported are pacema
 4).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 

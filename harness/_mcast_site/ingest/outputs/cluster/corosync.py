@@ -3,8 +3,6 @@
 The parser is in ``logs``. It also reads whole log files, through ``log_stream``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

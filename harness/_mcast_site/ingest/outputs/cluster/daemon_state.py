@@ -3,8 +3,6 @@
 The formats follow corosync 2.4 to 3.1 and corosync-qdevice 3.0.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

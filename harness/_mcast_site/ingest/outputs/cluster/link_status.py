@@ -3,8 +3,6 @@
 The formats follow corosync 2.4 to 3.1 (tools/corosync-cfgtool.c).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

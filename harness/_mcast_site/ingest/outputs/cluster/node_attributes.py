@@ -1,7 +1,5 @@
 """Evaluate Pacemaker's node attributes, which appear both in its status and in its logs."""
 
-from __future__ import annotations
-
 import re
 
 _NORMAL_VALUES = tuple(

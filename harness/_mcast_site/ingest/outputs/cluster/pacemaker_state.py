@@ -4,8 +4,6 @@ Only the states that are listed here as normal count as healthy. Any other state
 a line in an unknown format remains unrecognised. The formats follow Pacemaker 1.1 to 3.0, pcs and crmsh.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Parser for the state of the cluster's daemons in the output of ``ps``."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts.logs import SuspendedCorosync

@@ -1,7 +1,5 @@
 """Parser for the state of cluster services in ``systemctl status`` and ``systemctl is-active``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile

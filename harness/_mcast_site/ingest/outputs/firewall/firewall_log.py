@@ -6,8 +6,6 @@ which is free text. A packet counts as accepted if the prefix suggests acceptanc
 dropped, because drops are the usual reason for logging.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from ipaddress import ip_address

@@ -4,8 +4,6 @@ Each listing becomes a fact, which the diagnosis evaluates for the traffic in us
 the default flows, such as membership queries, and each flow that it drops becomes a ``HostFilter``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace

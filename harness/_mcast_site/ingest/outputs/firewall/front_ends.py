@@ -5,8 +5,6 @@ The zones of firewalld(5) reject everything that is not listed, and ufw's before
 except mDNS and UPnP.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

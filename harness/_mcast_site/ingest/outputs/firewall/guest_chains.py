@@ -4,8 +4,6 @@ The table exists whenever that firewall is enabled. Its base chains select the c
 verdict maps whose keys are the guest's interfaces.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -6,8 +6,6 @@ cannot be evaluated. An ACCEPT rule without visible conditions is assumed to mat
 because only -v shows interfaces and the first such rule often applies only to the loopback interface.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 The diagnosis, the importer and ``check-change`` all read firewall rules through this module.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Rearrange an nft script, so that each table can be parsed by itself."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The order of evaluation follows firewalld.zones(5), firewalld.richlanguage(5) an
 that cannot be translated becomes a match whose result is unknown.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -3,8 +3,6 @@
 The formats follow ethtool 6.1, iproute2 6.1, net-tools 2.10 and Linux 6.1.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

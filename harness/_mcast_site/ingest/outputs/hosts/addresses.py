@@ -5,8 +5,6 @@ Link-local (fe80::/10) and loopback addresses are ignored, because every host ha
 locate a cluster.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

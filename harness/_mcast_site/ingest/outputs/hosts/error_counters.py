@@ -1,7 +1,5 @@
 """Classifies the error counters of an interface, whose names differ between tools and drivers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

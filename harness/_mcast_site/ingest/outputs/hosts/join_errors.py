@@ -5,8 +5,6 @@ and ENETUNREACH mean that no route leads to the group. Other calls fail with the
 mention a join, or be part of a stack trace that does.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Parser for the VRRP instances in keepalived.conf. The defaults follow keepalived 1.3 to 2.3."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -4,8 +4,6 @@ The settings are described in the kernel's Documentation/networking/ip-sysctl.rs
 recognised but produce no facts.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import Family, KernelSetting, Snooping

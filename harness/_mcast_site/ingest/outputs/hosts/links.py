@@ -3,8 +3,6 @@
 The importer and the diagnosis both use these facts. The times of a bridge are in hundredths of a second.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface

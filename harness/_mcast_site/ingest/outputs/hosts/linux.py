@@ -4,8 +4,6 @@ The formats follow iproute2 6.1 with Linux 6.18. The only log message parsed is 
 table.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Sequence
@@ -76,7 +74,7 @@ def read_json(context: ParseContext) -> bool:
     """
     try:
         data = json.loads("\n".join(line.text for line in context.block.lines))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
     if isinstance(data, dict) and {"host", "processes", "boot_id"} <= data.keys():
         system.read_identity(context, data)

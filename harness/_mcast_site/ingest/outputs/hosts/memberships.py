@@ -4,8 +4,6 @@ The formats follow Linux 6.18 (net/ipv4/igmp.c, net/ipv6/mcast.c), iproute2 6.1 
 and interface-local groups appear only in the ``MembershipList``, since every host joins some.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

@@ -3,8 +3,6 @@
 The formats other than the listings of iproute2 follow net-tools 2.10.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -4,8 +4,6 @@ The counters come from /proc/net/snmp, snmp6 and softnet_stat, ``nstat`` or ``ne
 from ``ss``, ``netstat`` or /proc/net/udp and udp6. Counters of other protocols produce no facts.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 Some of these files are irrelevant to the diagnosis. Others are listed as not checked.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.collect.commands import LISTINGS

@@ -4,8 +4,6 @@ The entry for 00:00:00:00:00:00 gives the destination of unknown and broadcast f
 a multicast group, all flooded cluster traffic depends on multicast in the underlay network.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import TunnelGroup

@@ -4,8 +4,6 @@ A querier is reported as missing only if the command listened for at least the d
 wording of earlier versions is also accepted.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ without such separators is split according to the number of peers per node, whic
 cluster.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

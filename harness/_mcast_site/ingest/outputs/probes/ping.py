@@ -1,7 +1,5 @@
 """Parser for the output of iputils ``ping``, used to find out which packet sizes get through."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ is missing, omping is assumed to have used its default interval of one second, u
 many requests for that rate.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from bisect import bisect_left

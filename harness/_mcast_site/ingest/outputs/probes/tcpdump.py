@@ -6,8 +6,6 @@ long, so each line is processed once and only totals are kept. A querier is repo
 capture contains IGMP and lasts at least one query interval.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ The formats follow the mctl samples in the tests of Infix, and FRRouting's sourc
 pim6_mld.c).
 """
 
-from __future__ import annotations
-
 import json
 import re
 from typing import TypeGuard
@@ -23,7 +21,7 @@ def read_json(context: ParseContext) -> None:
     """
     try:
         data = json.loads("\n".join(line.text for line in context.block.lines))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return
     if not isinstance(data, dict):
         return

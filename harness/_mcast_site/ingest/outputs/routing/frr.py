@@ -3,8 +3,6 @@
 The formats follow the source of releases 7 to 10 (pimd/pim_cmd.c, pim6_mld.c).
 """
 
-from __future__ import annotations
-
 import re
 
 from ..base.output_format import ADDRESS, IGMP_COMMAND, ParseContext, define_format, parse_int

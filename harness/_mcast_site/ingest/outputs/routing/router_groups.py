@@ -4,8 +4,6 @@ The formats follow the golden outputs of Cisco's genieparser for IOS, IOS-XE, IO
 "detail" and "membership". An interface named Vlan30 is taken to be in VLAN 30.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import GroupJoined, GroupReported, Members

@@ -4,8 +4,6 @@ The formats follow the golden outputs of Cisco's genieparser for IOS, IOS XR and
 Vlan30 is taken to be in VLAN 30.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ This command prints the hardware tables. The formats follow the golden outputs o
 first lines and the port lists vary between releases.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

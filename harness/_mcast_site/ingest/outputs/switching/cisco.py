@@ -9,8 +9,6 @@ An empty table is recorded as evidence that the switch has no entries. A table w
 treated as empty.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

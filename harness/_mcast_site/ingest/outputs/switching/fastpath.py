@@ -5,8 +5,6 @@ CLI reference guide and output published by owners of UniFi switches. Each VLAN 
 separated by dots. The querier line is absent if no querier was ever seen.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import Family, NoQuerier, QuerierSeen, Snooping

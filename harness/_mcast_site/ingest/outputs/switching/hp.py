@@ -5,8 +5,6 @@ the short table from older switches), "show ip igmp snooping" (AOS-CX 10.01, GUI
 and "display igmp-snooping" (12900E, 504721563).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Parsers for the MAC address tables of switches. Only the dynamic entries show where a device is."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

@@ -4,8 +4,6 @@ The format follows the Nexus 3000 and 7000 multicast guides. The tabular command
 IOS parsers.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import Family, NoQuerier, QuerierSeen, RouterPorts, Snooping

@@ -4,8 +4,6 @@ The formats follow the device output in the tests of genieparser and ntc-templat
 is taken from the legend that the switch prints above the table.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The formats follow the device output in the tests of genieparser, ntc-templates and NAPALM.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

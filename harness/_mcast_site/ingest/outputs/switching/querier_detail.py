@@ -5,8 +5,6 @@ vendors' switches print the same output with different capitalisation and spacin
 command reference quoted in public notes.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import Family, NoQuerier, QuerierSeen, Snooping

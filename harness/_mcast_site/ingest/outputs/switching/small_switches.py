@@ -3,8 +3,6 @@
 The formats follow output quoted in public notes and parser templates. Names and values vary between releases.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import Family, GroupReported, Members, RouterPorts, Snooping

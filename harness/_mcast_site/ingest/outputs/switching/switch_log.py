@@ -4,8 +4,6 @@ Every message has a tag, such as LINK-3-UPDOWN or SNMP_TRAP_LINK_DOWN, which sel
 stores the tag, the port and the reason for disabling it, but no other text, which could contain a password.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace

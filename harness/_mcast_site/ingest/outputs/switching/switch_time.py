@@ -1,7 +1,5 @@
 """Parsers for the timestamps, the clock and the uptime of switches that run IOS, NX-OS, EOS or Junos."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts.switch_state import SwitchClock, SwitchTime, SwitchUptime

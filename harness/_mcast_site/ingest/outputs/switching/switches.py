@@ -6,8 +6,6 @@ administrators of the ICX 7150 and 8200, ``ovs-appctl mdb/show`` (Open vSwitch 3
 mdb print" (RouterOS 7, help.mikrotik.com, bridge IGMP/MLD snooping).
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts import Family, Members, NoQuerier, Place, QuerierSeen, RouterPorts, Snooping

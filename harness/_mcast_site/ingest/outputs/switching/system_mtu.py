@@ -1,7 +1,5 @@
 """Parser for ``show system mtu`` on the Catalyst switches that omit the MTU from their configuration."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts.switch_state import SystemMtu

@@ -5,8 +5,6 @@ The formats follow Huawei's S-series and CE-series command references ("display 
 ("display igmp-snooping group verbose"). The equivalent MLD commands print the same tables.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ No tool applies every change when it reloads its files, so ``ip`` commands do th
 be repeated after an interrupted attempt.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import assert_never

@@ -1,7 +1,5 @@
 """Warn about the commands that an operator can enter only at a console."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 

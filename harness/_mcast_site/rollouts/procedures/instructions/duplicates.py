@@ -1,7 +1,5 @@
 """The instructions that remove the address of a node from a guest or another device."""
 
-from __future__ import annotations
-
 from _mcast_site.changes.needs.state import ForeignAddress
 from ..ordering.steps import StepAction, StepTransition
 from .files import quote

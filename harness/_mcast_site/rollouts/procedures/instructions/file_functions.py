@@ -5,8 +5,6 @@ Their commands are joined with ``&&``, because a shell ignores ``set -e`` within
 unless its quotation begins on the same line.
 """
 
-from __future__ import annotations
-
 from .file_texts import BEFORE_COMMENT, CEPH_SETTING, NO_SETTING
 from .model import ShellFunction
 

@@ -1,7 +1,5 @@
 """Combine the installation of some files with the commands that load them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

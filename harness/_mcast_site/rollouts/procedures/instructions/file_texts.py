@@ -4,8 +4,6 @@ The user's copy of a file may differ from the host's in blanks and comments, and
 commands therefore count only the lines that contain a setting, and leave all other lines alone.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterator, Sequence

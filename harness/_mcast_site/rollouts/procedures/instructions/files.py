@@ -5,8 +5,6 @@ from the old one, so the host keeps its secrets and comments. The commands expec
 with the definitions of the functions that they call.
 """
 
-from __future__ import annotations
-
 import hashlib
 import posixpath
 import re

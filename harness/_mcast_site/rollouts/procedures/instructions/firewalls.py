@@ -4,8 +4,6 @@ A rule file and the listing of its loaded rules differ in many details. A step t
 in the command that loads the rules, and its check compares the current listing with that record.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 import shlex

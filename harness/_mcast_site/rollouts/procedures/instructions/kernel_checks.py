@@ -1,7 +1,5 @@
 """The commands that test whether the running kernel has the changed settings of a host's network."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The instructions for the commands of a fix that change only the running state of a host."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The commands, files and checks that make up a step of a runbook."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum

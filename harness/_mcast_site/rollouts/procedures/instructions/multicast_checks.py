@@ -4,8 +4,6 @@ Corosync has no tool that sends a message without a side effect, and many hosts 
 checks therefore use Python, which the package managers and cluster tools need, in any version from 2.6.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

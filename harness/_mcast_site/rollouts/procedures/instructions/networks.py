@@ -1,7 +1,5 @@
 """The instructions for the steps that change the network configuration of a host."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

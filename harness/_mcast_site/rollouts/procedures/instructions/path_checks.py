@@ -1,7 +1,5 @@
 """The checks of bond members and of new paths, whose failure a cluster's votes do not show."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from _mcast.net.wire.membership import Address

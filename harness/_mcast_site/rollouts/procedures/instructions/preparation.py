@@ -3,8 +3,6 @@
 A remote console often cannot paste, so the operator then has to type only one short command.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

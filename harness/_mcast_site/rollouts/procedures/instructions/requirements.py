@@ -4,8 +4,6 @@ Every check has a requirement, which applies to each device of its block. ``rehe
 evaluator for each kind. ``summary`` is the check in one line, without its waits.
 """
 
-from __future__ import annotations
-
 import shlex
 from dataclasses import dataclass
 

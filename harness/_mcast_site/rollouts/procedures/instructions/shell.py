@@ -1,7 +1,5 @@
 """The two forms of a block of shell commands: self-contained, or short with a preamble of functions."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Combine the instructions for the operations of a step."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

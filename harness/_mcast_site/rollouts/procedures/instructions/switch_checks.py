@@ -1,7 +1,5 @@
 """The checks of a switch's operational state, which show that a change works and is not merely configured."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The instructions for the steps that change a switch."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

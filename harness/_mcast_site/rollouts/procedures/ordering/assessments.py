@@ -1,7 +1,5 @@
 """Share the assessment of a state between the search, the prediction and the runbook."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 

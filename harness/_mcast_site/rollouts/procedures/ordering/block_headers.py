@@ -3,8 +3,6 @@
 A file may repeat or respell a header. That is not a change, and removing the header would delete the block.
 """
 
-from __future__ import annotations
-
 from _mcast_site.changes.change_check.line_diff import indented_contexts
 from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
 

@@ -1,7 +1,5 @@
 """The procedures that can lead from OLD to NEW, in the order in which they are tried."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Compare the config_version of corosync.conf files, which need not specify one."""
 
-from __future__ import annotations
-
 from _mcast.config.cluster import ClusterConfig
 
 

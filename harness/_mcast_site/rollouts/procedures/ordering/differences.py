@@ -1,7 +1,5 @@
 """Find the parts of a site's configuration that differ between two states."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import lru_cache
 

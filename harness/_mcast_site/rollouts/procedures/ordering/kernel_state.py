@@ -1,7 +1,5 @@
 """Compare the interfaces that two versions of a host bring up, in the vocabulary of iproute2."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property

@@ -3,8 +3,6 @@
 No editor can apply these commands to a configuration, so they remain untested.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from _mcast.scenario.profiles import load

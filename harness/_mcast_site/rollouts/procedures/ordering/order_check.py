@@ -4,8 +4,6 @@ The change check does not import the rehearsal. ``mcast check-change`` passes ``
 ``NeedOptions``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

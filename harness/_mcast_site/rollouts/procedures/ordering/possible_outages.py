@@ -1,7 +1,5 @@
 """Test a step against the worst case of an interruption whose extent the configurations do not show."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The procedures for a change that has no safe order, and the rollback from a state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

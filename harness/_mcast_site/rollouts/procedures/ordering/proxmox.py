@@ -3,8 +3,6 @@
 They follow dcdb.c, pvecm.pm and ClusterConfig.pm in pve-cluster 9.1, and the chapter on pvecm in its manual.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

@@ -6,8 +6,6 @@ other ports except the edge ports, and a host does not answer the handshake that
 also block a link between switches that has an alternative or a root guard.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from itertools import chain

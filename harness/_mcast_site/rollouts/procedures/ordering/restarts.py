@@ -3,8 +3,6 @@
 Both the commands of a runbook and the interruption in a rehearsal follow this decision.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Predict whether quorum holds during and after a step."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple

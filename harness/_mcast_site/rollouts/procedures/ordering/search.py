@@ -4,8 +4,6 @@ The search does not enumerate all orders. It adds new paths first, moves one hos
 paths last. Of several hosts that have the same changes on the same switches, it considers only the first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The steps of a rollout, and the state that each step leads to."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto

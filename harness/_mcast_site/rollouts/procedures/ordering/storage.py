@@ -1,7 +1,5 @@
 """Find the states of a rollout in which running hosts lose their storage."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache

@@ -4,8 +4,6 @@ The state after each command that changes the parsed switch is assessed like the
 too slow for the order search, so it is done only for the procedures that are rehearsed or reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Find the rows of the table of effects that apply to a step, and the ports that they interrupt."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache

@@ -4,8 +4,6 @@ Each setting is listed in one step only. A line that concerns several ports, suc
 listed if all its ports change in the same step. Otherwise, each step describes the settings of its own ports.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Parse the steps of a rollout. docs/reference/rehearsals.md describes the syntax."""
 
-from __future__ import annotations
-
 import difflib
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Name a step by the change that it makes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 

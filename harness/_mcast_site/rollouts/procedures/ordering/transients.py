@@ -1,7 +1,5 @@
 """The interruptions while a step takes effect: links that restart, and ports that block afterwards."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain

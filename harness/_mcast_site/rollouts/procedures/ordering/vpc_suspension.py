@@ -3,8 +3,6 @@
 The configurations do not show which peer is the secondary, so each peer is tried in that role.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 

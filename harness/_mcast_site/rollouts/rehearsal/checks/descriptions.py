@@ -1,7 +1,5 @@
 """Describe in words what a check of a runbook tests, and what it must print."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from _mcast.text import count

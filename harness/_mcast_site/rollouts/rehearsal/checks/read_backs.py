@@ -3,8 +3,6 @@
 Such a check fails if the kernel rejects the setting, or if a later command of the step changes it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from ipaddress import ip_interface
 

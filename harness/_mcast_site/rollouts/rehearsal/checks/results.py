@@ -3,8 +3,6 @@
 Each requirement is evaluated in the state after its step: in the records of the lab, or else in the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import assert_never
 

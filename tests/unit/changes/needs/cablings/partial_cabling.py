@@ -3,8 +3,6 @@
 "13" is GigabitEthernet1/0/13 on the first switch, and "sw2:13" is that port on the second switch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Edits that give the cluster of ``three_nodes`` NAT rules, access lists and routers."""
 
-from __future__ import annotations
-
 from support.sites.editing import Edit, append, sub, write
 from tests.unit.changes.needs.three_nodes import NO_GATEWAY_INTERFACE, combined, firewall
 

@@ -1,7 +1,5 @@
 """What a fabric refuses before it touches the kernel."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address
 
 import pytest

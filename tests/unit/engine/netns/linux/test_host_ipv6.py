@@ -1,7 +1,5 @@
 """IPv6 addresses as messages, and where a datagram's payload begins behind the headers of either family."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address, IPv6Interface
 
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg

@@ -1,7 +1,5 @@
 """The bridge's multicast database as bytes: replies and notifications recorded from Linux 6.18."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest

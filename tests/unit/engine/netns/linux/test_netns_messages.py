@@ -1,7 +1,5 @@
 """The codec: what is stamped decodes as what was meant, and pyroute2 has left nothing out."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv4Interface
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Framing and refusals of the netlink socket, in the namespace in which the test runs."""
 
-from __future__ import annotations
-
 import errno
 
 import pytest

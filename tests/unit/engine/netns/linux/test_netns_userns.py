@@ -1,7 +1,5 @@
 """Why a host forbids labs, and the cure, told from other hosts' files."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """JSON-RPC over a unix socket, against a daemon of our own in a thread."""
 
-from __future__ import annotations
-
 import json
 import select
 import socket

@@ -1,7 +1,5 @@
 """The database columns for the settings of Open vSwitch, and the parser of its mdb/show output."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 

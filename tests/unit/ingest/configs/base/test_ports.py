@@ -1,7 +1,5 @@
 """Lists of ports as each maker writes them."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast_site.ingest.configs.base.ports import expand_port_range, format_port_list, parse_port_list

@@ -1,7 +1,5 @@
 """Parsing of VLAN lists and ranges."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast_site.model.vlan_ranges import vlans

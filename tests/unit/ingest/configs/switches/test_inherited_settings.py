@@ -1,7 +1,5 @@
 """Ports receive the settings that they inherit, and partly stored settings stay visible."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast_site.ingest.configs.base.line_coverage import LineStatus

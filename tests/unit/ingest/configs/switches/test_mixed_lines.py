@@ -1,7 +1,5 @@
 """Whatever lines stand together, and wherever a text was cut: each has a fate, and nothing is raised."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """RouterOS exports resolve to the same port state as the configurations of other switches."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast_site.ingest.configs.read import read

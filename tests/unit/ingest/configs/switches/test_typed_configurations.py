@@ -1,7 +1,5 @@
 """A hand-written configuration resolves to the same ports as the text that the switch would print."""
 
-from __future__ import annotations
-
 import pytest
 
 from _mcast_site.ingest.configs.base.line_coverage import LineStatus

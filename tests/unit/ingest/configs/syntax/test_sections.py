@@ -1,7 +1,5 @@
 """Where a line belongs, when indents are lost, prompts stand before it or outputs lie between."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.ingest.configs.base.line_coverage import LineCoverage

@@ -1,7 +1,5 @@
 """A client, a server and a network between them that loses, copies and delays answers; time is virtual."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

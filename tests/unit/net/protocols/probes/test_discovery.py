@@ -1,7 +1,5 @@
 """Nodes that look for each other, as machines without I/O."""
 
-from __future__ import annotations
-
 import errno
 from ipaddress import ip_address
 

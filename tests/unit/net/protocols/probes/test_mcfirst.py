@@ -1,7 +1,5 @@
 """mcfirst as a machine: its words, what ends it, and the rates of what it hears."""
 
-from __future__ import annotations
-
 import errno
 from ipaddress import ip_address
 

@@ -1,7 +1,5 @@
 """ssmping and asmping as machines: their words, what they count, and what strangers can do to them."""
 
-from __future__ import annotations
-
 import errno
 import random
 import re

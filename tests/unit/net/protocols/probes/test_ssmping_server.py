@@ -1,7 +1,5 @@
 """ssmpingd as a machine: two answers to a request, and never more bytes than were asked for by somebody."""
 
-from __future__ import annotations
-
 import errno
 import random
 from ipaddress import IPv4Address, ip_address

@@ -1,7 +1,5 @@
 """Read the packet filters of the current network namespace, which programs may have changed."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterable, Iterator

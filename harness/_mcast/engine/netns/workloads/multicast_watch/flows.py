@@ -1,7 +1,5 @@
 """Count the multicast datagrams of one host by flow."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from ipaddress import ip_address

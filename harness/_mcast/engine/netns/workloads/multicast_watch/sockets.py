@@ -1,7 +1,5 @@
 """Sample the memberships and the UDP sockets of a network namespace."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from ipaddress import IPv6Address

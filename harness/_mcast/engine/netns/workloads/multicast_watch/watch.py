@@ -4,8 +4,6 @@ A ring buffer collects each host's packets without waking the lab. The sockets a
 have changed. Listing a firewall needs a process, so the filters are read only on request and at the end.
 """
 
-from __future__ import annotations
-
 import socket
 import time
 from collections.abc import Callable

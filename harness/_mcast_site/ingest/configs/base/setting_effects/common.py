@@ -1,7 +1,5 @@
 """The constructors and the parts of patterns that several topics share."""
 
-from __future__ import annotations
-
 from _mcast.assumptions import AssumptionTopic
 from ..line_rules import Effect, Impact, Rule, TrafficSelector
 

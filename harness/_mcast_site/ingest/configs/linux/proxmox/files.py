@@ -4,8 +4,6 @@ pve-firewall logs and skips an invalid line, and applies the rest of the file. E
 stored, or recorded as a ``LineProblem``. Comments and disabled rules have no effect.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field

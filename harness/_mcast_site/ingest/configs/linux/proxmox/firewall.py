@@ -8,8 +8,6 @@ established connections and neighbour discovery are compiled only for a specific
 A node with ``nftables: 1`` has the default rules of proxmox-firewall instead.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The macros, ICMP types and protocol names that the firewall of Proxmox VE accepts (pve-firewall 6.0)."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from _mcast.net.protocols.firewall.names import PROTOCOLS

@@ -1,7 +1,5 @@
 """Parse one rule of a Proxmox VE firewall, with the validation that pve-firewall 6.0 applies to it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ A section starts with a title, has indented properties, and ends at an empty lin
 or recorded as a ``LineProblem``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field

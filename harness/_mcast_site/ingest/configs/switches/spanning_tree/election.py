@@ -1,7 +1,5 @@
 """Parses the statements that decide which bridge is the root, and which redundant ports block."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

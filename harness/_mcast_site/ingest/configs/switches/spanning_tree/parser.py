@@ -5,8 +5,6 @@ stops the protocol, or that declares an edge port, also decides whether a loop c
 applies. Such a statement is used but only partly stored, so the table of effects still evaluates it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """The table of the spanning tree statements that determine how long a port blocks after link-up."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Flag, auto

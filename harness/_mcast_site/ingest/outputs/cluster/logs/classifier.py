@@ -1,7 +1,5 @@
 """Classify log messages, with caches for repeated messages."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts.logs import EventKind

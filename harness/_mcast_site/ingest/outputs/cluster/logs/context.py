@@ -4,8 +4,6 @@ The time of an incident is not known while a log is read, because other logs may
 therefore keeps its first and its last occurrences. A message that occurs more often is not unusual.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterator, Sequence

@@ -5,8 +5,6 @@ subsystem. The journal shows no severity, so every message that is not listed he
 That is deliberate for internal errors, such as failed allocations, locks and system calls.
 """
 
-from __future__ import annotations
-
 from _mcast.config import corosync_messages as shared
 from _mcast.config.corosync_messages import NODE_IDS, PEER_LINK
 from _mcast_site.facts.event_kinds import (

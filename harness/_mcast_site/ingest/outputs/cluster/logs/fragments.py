@@ -1,7 +1,5 @@
 """Recognise log messages that were pasted without their prefix, or quoted in a sentence."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

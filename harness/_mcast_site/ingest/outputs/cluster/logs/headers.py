@@ -1,17 +1,15 @@
 """Split a log line into its timestamp, host, program and message, and convert the timestamp."""
 
-from __future__ import annotations
-
 import re
 from calendar import timegm
 from collections.abc import Iterable
 from datetime import UTC, date, datetime
-from typing import TypeAlias, cast
+from typing import cast
 
 from _mcast_site.ingest.outputs.base.calendar import ANY_TIMESTAMP, MONTH, parse_month, parse_zone_s
 from _mcast_site.ingest.outputs.base.log_lines import PROCESS_ID
 
-Header: TypeAlias = tuple[str | None, str | None, str | None, str | None, str | None, str | None, str]
+type Header = tuple[str | None, str | None, str | None, str | None, str | None, str | None, str]
 """The timestamp up to the minute, the seconds, the zone, the host, the program, the level and the message.
 
 The program is None in corosync's own formats, in which the message starts with the subsystem.

@@ -5,8 +5,6 @@ The formats follow the logging calls of systemd 219 to 257, Proxmox VE 5 to 9, c
 remaining warnings and errors. If a program logs no severity, that rule matches keywords in the message.
 """
 
-from __future__ import annotations
-
 from _mcast_site.facts.event_kinds import (
     CPG_BLOCKED,
     FENCED_FOR_RESOURCE,

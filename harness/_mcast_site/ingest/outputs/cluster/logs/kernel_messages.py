@@ -3,8 +3,6 @@
 The formats follow the logging calls of Linux 5.10, 6.1 and 6.12, and the older wording of the bonding driver.
 """
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts.event_kinds import NO_ACTIVE_MEMBER

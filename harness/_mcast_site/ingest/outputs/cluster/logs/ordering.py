@@ -6,8 +6,6 @@ Entries are sorted in batches of 20,000 for each host, so the older events of a 
 gaps.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import pairwise

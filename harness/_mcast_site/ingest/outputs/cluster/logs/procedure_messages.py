@@ -4,8 +4,6 @@ The rules apply in addition to the other tables, so a message can be both an eve
 messages that the daemons log at their default level.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

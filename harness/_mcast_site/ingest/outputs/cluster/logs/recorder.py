@@ -1,7 +1,5 @@
 """Accumulate the events of one host, merging repetitions and keeping a bounded number."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict, deque
 from collections.abc import Iterator

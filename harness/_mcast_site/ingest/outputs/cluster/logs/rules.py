@@ -1,12 +1,10 @@
 """Data types for the rules that classify log messages."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cached_property
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from _mcast_site.facts.logs import EventKind
 from _mcast_site.facts.procedures import Procedure
@@ -85,7 +83,7 @@ class Message(NamedTuple):
     steps: tuple[Step, ...] = ()
 
 
-Entry: TypeAlias = tuple[Message, int, str, float | None, int]
+type Entry = tuple[Message, int, str, float | None, int]
 """A classified log line: the message, the line number, the text, the time and the number of repetitions."""
 
 

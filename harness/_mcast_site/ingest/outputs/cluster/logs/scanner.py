@@ -1,7 +1,5 @@
 """Scan log lines in one pass, and turn them into facts. Memory use does not depend on the number of lines."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Estimate the severity of any log message, from its classification, its level and its wording."""
 
-from __future__ import annotations
-
 import re
 
 from _mcast_site.facts.event_kinds import EventKind

@@ -3,8 +3,6 @@
 The diagnosis ignores these lines only if other input shows that the cluster works.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Parsers for ``bridge vlan``, ``bridge fdb`` and ``bridge mdb``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Parser for ``ip link``, ``ip address`` and ``bridge link``, including wrapped and partial output."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Parsers for ``ip route``, ``ip rule`` and ``ip neigh``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -4,12 +4,9 @@ Options are named as in the text output, which is also the syntax of the command
 options are kept. The formats follow iproute2 4 to 7.1.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from _mcast_site.ingest.outputs.base.records import Record
 from _mcast_site.ingest.outputs.base.text import Line
@@ -29,18 +26,15 @@ class ListingRecord:
     lines: list[Line] = field(default_factory=list, compare=False, repr=False)
 
 
-_I = TypeVar("_I", bound=ListingRecord)
-
-
 @dataclass(frozen=True, slots=True)
-class ListingParsers(Generic[_I]):
+class ListingParsers[Item: ListingRecord]:
     """The parsers for the two forms of one listing."""
 
-    from_text: Callable[[Sequence[Line]], list[_I]]
+    from_text: Callable[[Sequence[Line]], list[Item]]
     """Returns the records in some lines. A line that belongs to no record was not understood."""
-    from_object: Callable[[Record], Iterable[_I]]
+    from_object: Callable[[Record], Iterable[Item]]
 
-    def from_json(self, objects: Iterable[Record]) -> list[_I]:
+    def from_json(self, objects: Iterable[Record]) -> list[Item]:
         """Return the records in the objects of a JSON array. A filter can leave empty objects behind."""
         return [item for each in objects if each for item in self.from_object(each)]
 

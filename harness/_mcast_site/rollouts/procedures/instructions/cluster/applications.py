@@ -1,7 +1,5 @@
 """The commands that install ceph.conf and keepalived.conf, and that make their daemons use them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from _mcast_site.changes.needs.service_files import CEPH_CONF, KEEPALIVED_CONF

@@ -3,8 +3,6 @@
 They read the output of the tools and not their exit codes, which changed in corosync 3.0.2.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Stop the firewall of Proxmox VE while it withholds the quorum that a write to /etc/pve needs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple

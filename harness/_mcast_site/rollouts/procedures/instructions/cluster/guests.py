@@ -1,7 +1,5 @@
 """The guards and notes for the guests of Proxmox VE."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The commands that copy corosync's key between nodes. The key itself never appears in a runbook."""
 
-from __future__ import annotations
-
 from _mcast.config.cluster import ClusterConfig
 from _mcast.scenario.cluster_config.editing import key_file
 from _mcast_site.changes.needs.state import SiteState

@@ -1,7 +1,5 @@
 """The commands that install a node's own corosync.conf or cluster.conf, and that reload it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The commands that turn devices off and on, and the check that a node has rebooted."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

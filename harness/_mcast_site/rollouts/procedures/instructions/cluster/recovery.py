@@ -4,8 +4,6 @@ Corosync 3.1 rejoins by itself when its address, link or multicast returns, unle
 it exits if it starts without its address. With udp, it can abort while the repaired partitions merge.
 """
 
-from __future__ import annotations
-
 from _mcast_site.changes.needs.predicted_health import forms_ring
 from _mcast_site.changes.needs.state import SiteState, is_same_config
 from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of

@@ -1,7 +1,5 @@
 """The commands that start and stop corosync, its quorum device and the HA services."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 

@@ -3,8 +3,6 @@
 Because pvecm reformats the file, the user's own text is installed after each of its edits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Select the instructions for each part of a step that concerns the cluster software or the power."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 
