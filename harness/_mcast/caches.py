@@ -5,13 +5,13 @@ The cached data can be regenerated, so the folders are safe to delete.
 
 from pathlib import Path
 
+lazy from platformdirs.unix import Unix
+
 _NAME = "multicast-harness"
 
 
 def folder(name: str) -> Path:
     """Return $XDG_CACHE_HOME/multicast-harness/NAME, following the XDG Base Directory Specification."""
-    from platformdirs.unix import Unix  # noqa: PLC0415  most commands do not use the cache
-
     try:
         return Unix(_NAME).user_cache_path / name
     except RuntimeError:  # no home directory: use Debian's placeholder

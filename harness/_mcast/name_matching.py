@@ -1,6 +1,7 @@
 """Resolve abbreviated names of labs and their devices."""
 
 from collections.abc import Iterable
+lazy from difflib import get_close_matches
 
 from .errors import ExitCode, HarnessError
 from .text import abbreviate
@@ -29,8 +30,6 @@ def resolve_name(word: str, names: Iterable[str], what: str) -> str:
         raise UnknownNameError(
             f'"{word}" is ambiguous and matches {format_names(begun)}; use a longer prefix'
         )
-    from difflib import get_close_matches  # noqa: PLC0415  needed only for a mistyped name
-
     close = get_close_matches(word, known, n=1)
     guess = f'did you mean "{close[0]}"? ' if close else ""
     raise UnknownNameError(f'unknown {what} "{word}"; {guess}available names: {format_names(known)}')

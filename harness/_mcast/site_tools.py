@@ -3,40 +3,32 @@
 Each function imports its part on first use, so running a scenario normally loads none of them.
 """
 
-from typing import TYPE_CHECKING
+lazy import click
 
-if TYPE_CHECKING:
-    import click
-
-    from .engine.common.inspection import HostInspector
-    from .engine.runner.outcome import Outcome
-    from .plan.types.model import Plan
-    from .reporting.html.customer import Advice
+lazy from _mcast_site.case.lab_inspector import LabInspector
+lazy from _mcast_site.changes import advice
+lazy from _mcast_site.cli import commands
+lazy from .engine.common.inspection import HostInspector
+lazy from .engine.runner.outcome import Outcome
+lazy from .plan.types.model import Plan
+lazy from .reporting.html.customer import Advice
 
 
 def load_command(name: str) -> click.Command:
     """Return a subcommand of ``mcast`` that the site tools implement."""
-    from _mcast_site.cli import commands  # noqa: PLC0415
-
     return commands.load_command(name)
 
 
 def load_inspector() -> HostInspector:
     """Return the inspector that diagnoses the state of a lab's hosts."""
-    from _mcast_site.case.lab_inspector import LabInspector  # noqa: PLC0415
-
     return LabInspector()
 
 
 def declared_advice(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """Return the commands and the plan of the fix that a run's scenario file defines, or None."""
-    from _mcast_site.changes import advice  # noqa: PLC0415
-
     return advice.declared_advice(outcome)
 
 
 def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """Like ``declared_advice``, but search for a fix if the file defines none. Raises ScenarioError."""
-    from _mcast_site.changes import advice  # noqa: PLC0415
-
     return advice.advice_for(outcome)

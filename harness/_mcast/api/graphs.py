@@ -6,15 +6,14 @@ the keys that a scenario file has for that device or link.
 
 from collections.abc import Container, Iterator, Mapping
 from itertools import count, takewhile
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
+
+lazy import networkx
 
 from ..errors import ArgumentError
 from ..plan.types.model import Plan, PlanHost
 from ..scenario.source import closest, to_data
 from .scenarios import Source, plan_of, variant_of
-
-if TYPE_CHECKING:
-    import networkx
 
 _SECTIONS = {"switch": "switches", "bridge": "bridges", "router": "routers", "node": "nodes"}
 _HOSTS = frozenset({"router", "node"})
@@ -27,8 +26,6 @@ def to_networkx(scenario: Source) -> networkx.MultiGraph[str]:
     Entries with a ``count`` become separate devices, and network-wide settings become graph attributes.
     Raises ArgumentError for a network with bonds or named ports. ``Plan.graph`` can show any network.
     """
-    import networkx  # noqa: PLC0415  slow to import
-
     plan = plan_of(scenario)
     tree = variant_of(scenario).tree.get("network")
     assert tree is not None

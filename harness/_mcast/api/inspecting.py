@@ -2,15 +2,12 @@
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from ..engine.common.inspection import HostInspector, inspected_hosts
 from ..plan.types.model import Plan
 from ..site_tools import load_inspector
-
-if TYPE_CHECKING:
-    from ..analysis.explanation.lab_hosts.passages import Passage
-    from ..analysis.observations.host_checks import HostChecked
+lazy from ..analysis.explanation.lab_hosts.passages import Passage
+lazy from ..analysis.observations.host_checks import HostChecked
 
 
 def inspector_for(plan: Plan) -> HostInspector | None:

@@ -8,6 +8,9 @@ from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from typing import Any
+lazy import atexit
+
+lazy import yaml
 
 from multicast_harness import shipped
 from ..engine.common.real_switch import RealSwitch
@@ -25,6 +28,11 @@ from ..scenario.file_names import SUFFIX
 from ..scenario.loader import LoadedVariant, load
 from ..scenario.source import closest, parse, path_at
 from ..scenario.variant_path import split
+lazy from ..engine.lab_choice import describe_fallback, with_chosen_lab
+lazy from ..engine.runner.request import RunRequest
+lazy from ..review.assess import Audit, assess
+lazy from ..review.runs import Runs
+lazy from .inspecting import inspector_for
 
 FilePath = str | os.PathLike[str]
 Source = LoadedVariant | Plan | FilePath
@@ -61,8 +69,6 @@ def scenario_from_data(
     An existing file is replaced only if it is an unedited earlier output. Raises ScenarioError,
     ArgumentError or HostError.
     """
-    import yaml  # noqa: PLC0415  needed only for Python data
-
     complete = {"scenario": "A scenario built in Python", "source": "Python data", **data}
     text = yaml.safe_dump(_plain(complete, "data"), sort_keys=False, allow_unicode=True)
     try:
@@ -93,8 +99,6 @@ def store_scenario(text: str, variant: str | None, path: FilePath | None) -> Loa
 
 @cache
 def _temporary_folder() -> tempfile.TemporaryDirectory[str]:
-    import atexit  # noqa: PLC0415
-
     folder = tempfile.TemporaryDirectory(prefix="mcast-api-")
     atexit.register(folder.cleanup)
     return folder
@@ -168,8 +172,6 @@ def predict(
     ``alternatives`` is the maximum number of combinations of unverified vendor defaults to predict.
     If ``strict`` is true, every open assumption withholds a pass, and not only a counterexample.
     """
-    from ..review.assess import Audit, assess  # noqa: PLC0415  most commands review nothing
-
     plan, variant = _plan_and_variant(scenario, seed)
     found = prediction.predict(plan, explains_fault=True)
     audit = Audit(strict=strict, alternatives=alternatives, uses_cache=False)
@@ -206,12 +208,6 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     unless ``allow_other_hosts`` is true.
     ``alternatives`` and ``strict`` have the same meaning as for ``predict``.
     """
-    from ..engine.lab_choice import describe_fallback, with_chosen_lab  # noqa: PLC0415  only for labs
-    from ..engine.runner.request import RunRequest  # noqa: PLC0415
-    from ..review.assess import Audit  # noqa: PLC0415
-    from ..review.runs import Runs  # noqa: PLC0415
-    from .inspecting import inspector_for  # noqa: PLC0415
-
     plan, variant = _plan_and_variant(scenario, seed)
     switch = None
     if real_switch is not None:

@@ -11,9 +11,11 @@ import sys
 from importlib import import_module
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING
+lazy import tempfile
+lazy import traceback
 
 import click
+lazy from click.shell_completion import CompletionItem
 
 import multicast_harness
 from .. import site_tools, streams
@@ -23,9 +25,6 @@ from .shared.command_group import SuggestingGroup
 from .shared.common import QUIET, is_quiet
 from .shared.heartbeat import HEARTBEAT
 from .shared.reports import discard_earlier_reports
-
-if TYPE_CHECKING:
-    from click.shell_completion import CompletionItem
 
 _COMMANDS = {
     "examples": "List the bundled scenarios by symptom, or copy one.",
@@ -188,8 +187,6 @@ class _LazyGroup(SuggestingGroup):
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
         """Complete a command name or an option. Unlike click's method, this imports no command."""
-        from click.shell_completion import CompletionItem  # noqa: PLC0415  needed only for completion
-
         names = [name for name in _COMMANDS if name.startswith(incomplete)]
         options = click.Command.shell_complete(self, ctx, incomplete)
         return [*(CompletionItem(name, help=_COMMANDS[name]) for name in names), *options]
@@ -268,9 +265,6 @@ def _error_text(error: HarnessError) -> str:
 
 def _internal_error(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
     """Report an internal error briefly, save its traceback to a file, and exit with status 3."""
-    import tempfile  # noqa: PLC0415  needed only after an internal error
-    import traceback  # noqa: PLC0415
-
     text = "".join(traceback.format_exception(kind, error, trace))
     try:
         if os.environ.get("MCAST_DEBUG"):

@@ -13,7 +13,6 @@ from dataclasses import dataclass
 from functools import partial
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from ..errors import HarnessError, HostError, LabError
 from ..net.sockets.platform import is_linux, system_name
@@ -21,9 +20,21 @@ from .child_process import call_in_child
 from .kernels import cache
 from .kernels.support import is_supported_host
 from .runner import backends, kernel_features
-
-if TYPE_CHECKING:
-    from .netns.links.fabric import Fabric
+lazy from ..net.protocols.dialect import Dialect
+lazy from ..plan.types.impairment import Impairment
+lazy from .kernels import building
+lazy from .netns.hosts.kernel_report_filter import mute_kernel
+lazy from .netns.links.fabric import Fabric
+lazy from .netns.links.losses import Losses
+lazy from .netns.links.wiring import HostSpec, SwitchSpec
+lazy from .netns.linux import error_hints
+lazy from .netns.linux.namespaces import inside
+lazy from .netns.linux.sockets import INTERFACE
+lazy from .netns.sandbox.sandboxes import SANDBOX_HINT, Sandboxes
+lazy from .netns.switches import kernel_bridge
+lazy from .netns.switches.data_plane import DataPlane
+lazy from .runner import workers
+lazy from .runner.trial import try_lab
 
 COROSYNC = "corosync"
 VIRTUAL_TIME = "virtual time"
@@ -183,8 +194,6 @@ def _virtual_time() -> Iterator[Finding]:
 
 def _kernel_remedy() -> str:
     """Offer the kernel wheel, and the build with the packages that this host lacks for it."""
-    from .kernels import building  # noqa: PLC0415
-
     build = f"run {cache.BUILD}"
     if lacking := building.missing(None):
         build = f"apt-get install {' '.join(item.package for item in lacking)}, and {build}"
@@ -253,8 +262,6 @@ def _trial_labs(checks: Sequence[Finding]) -> Iterator[Finding]:
 
 
 def _start_lab(name: str) -> None:
-    from .runner.trial import try_lab  # noqa: PLC0415  labs also load this module
-
     backend = backends.create(name)
     backend.check_host()
     if error := call_in_child(partial(try_lab, backend)):
@@ -264,7 +271,6 @@ def _start_lab(name: str) -> None:
 def _probe_kernel(*, with_optional: bool) -> Iterator[Finding]:
     """Check privileges, networking, packet sockets and nftables. Each check depends on the previous check."""
     from .netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
-    from .runner import workers  # noqa: PLC0415
 
     yield _try(
         "process monitoring (pidfd)",
@@ -306,10 +312,6 @@ def _files(limit: int) -> Finding:
 
 
 def _probe_network(*, with_optional: bool) -> Iterator[Finding]:
-    from .netns.links.fabric import Fabric  # noqa: PLC0415
-    from .netns.links.wiring import HostSpec, SwitchSpec  # noqa: PLC0415
-    from .netns.linux import error_hints  # noqa: PLC0415
-
     host = HostSpec(
         name=_HOST,
         mac="02:00:00:00:00:01",
@@ -339,9 +341,6 @@ def _probe_network(*, with_optional: bool) -> Iterator[Finding]:
 
 
 def _probe_bridge(fabric: Fabric) -> Finding:
-    from .netns.linux import error_hints  # noqa: PLC0415
-    from .netns.switches import kernel_bridge  # noqa: PLC0415
-
     def read_querier() -> None:
         fabric.bridge_options(_SWITCH, {"mcast_querier": 1})
         if not kernel_bridge.queriers_in(fabric.bridge_link(_SWITCH)):
@@ -358,8 +357,6 @@ def _probe_bridge(fabric: Fabric) -> Finding:
 
 
 def _probe_sandbox(fabric: Fabric) -> Finding:
-    from .netns.sandbox.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
-
     def enter_sandbox() -> None:
         rooms = Sandboxes("")
         try:
@@ -376,15 +373,7 @@ def _probe_sandbox(fabric: Fabric) -> Finding:
 
 
 def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
-    from ..net.protocols.dialect import Dialect  # noqa: PLC0415
     from ..net.sockets.packet import Tap  # noqa: PLC0415
-    from ..plan.types.impairment import Impairment  # noqa: PLC0415
-    from .netns.hosts.kernel_report_filter import mute_kernel  # noqa: PLC0415
-    from .netns.links.losses import Losses  # noqa: PLC0415
-    from .netns.linux import error_hints  # noqa: PLC0415
-    from .netns.linux.namespaces import inside  # noqa: PLC0415
-    from .netns.linux.sockets import INTERFACE  # noqa: PLC0415
-    from .netns.switches.data_plane import DataPlane  # noqa: PLC0415
 
     namespace = fabric.switch_fd(_SWITCH)
 

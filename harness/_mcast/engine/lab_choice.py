@@ -9,7 +9,6 @@ from contextlib import suppress
 from dataclasses import replace
 from enum import IntEnum
 from functools import cache, partial
-from typing import TYPE_CHECKING
 
 from ..assumptions import AssumptionCode
 from ..errors import HostError, LabError, ScenarioError
@@ -22,11 +21,11 @@ from .kernels.support import has_link_type, is_supported_host
 from .runner import backends, load
 from .runner.backends import AUTO, NETNS, VIRTUAL
 from .runner.kernel_features import FEATURES, MULTICAST_ROUTING, KernelFeature
-
-if TYPE_CHECKING:
-    from ..plan.types.devices import HostCommand
-    from .host_checks import Finding
-    from .runner.request import RunRequest
+lazy from ..config.linux_commands import link_types
+lazy from ..plan.types.devices import HostCommand
+lazy from .host_checks import DATA_PLANE_CHECKS, Finding
+lazy from .runner.request import RunRequest
+lazy from .virtual import VirtualBackend
 
 LONG_RUN_S = 60.0
 """The duration above which a run in real time is announced."""
@@ -146,8 +145,6 @@ def start_kernels(requests: Sequence[RunRequest]) -> None:
     """
     wanted = [request for request in requests if request.backend == AUTO and _could_skip_idle_time(request)]
     if len(wanted) > 1:
-        from .virtual import VirtualBackend  # noqa: PLC0415  needs Linux
-
         with suppress(HostError, LabError), VirtualBackend().booting(len(wanted)):
             backends.check_available(VIRTUAL)
 
@@ -215,8 +212,6 @@ def _support(plans: Sequence[Plan], name: str, *, is_test: bool) -> Support:
 
 def _support_in_virtual_time(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks."""
-    from ..config.linux_commands import link_types  # noqa: PLC0415  needed only for auto
-
     for command in _commands(plan):
         if not all(map(has_link_type, link_types(command.argv))):
             return Support.UNAVAILABLE
@@ -225,8 +220,6 @@ def _support_in_virtual_time(plan: Plan) -> Support:
 
 def _support_in_namespaces(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks."""
-    from .host_checks import DATA_PLANE_CHECKS  # noqa: PLC0415  needed only for auto
-
     optional = _optional_features(plan)
     wanted = {*DATA_PLANE_CHECKS, *(feature.name for feature in optional)}
     for check in _kernel_checks(with_optional=bool(optional)):

@@ -37,6 +37,10 @@ from .workloads.programs import plan_programs, program_hosts
 from .workloads.shared_sockets import check_ports, check_source_limits
 from .workloads.tool_runs import ended_by_s, finish_tools, plan_tools
 from .workloads.traffic import NO_END_S, Streams, bulk_times, finish, plan_marks, plan_streams
+lazy from .reconfiguration.findings import with_findings
+lazy from .reconfiguration.states import plan_states
+lazy from .topology.port_model import build_port_model
+lazy from .workloads.bulk import with_bulk
 
 if TYPE_CHECKING:
     from .reconfiguration.states import PlannedStates
@@ -290,8 +294,6 @@ def _with_link_loads(
     """Add the bulk flows, and the rates and carriers that links share. Raises ScenarioError."""
     plan = with_shared_rates(plan)
     if bulk:
-        from .workloads.bulk import with_bulk  # noqa: PLC0415  most scenarios have no bulk flows
-
         plan = with_bulk(plan, variant, bulk, names, errors)
         errors.raise_all()
     return with_shared_carriers(plan)
@@ -302,8 +304,6 @@ def _with_assumptions_and_warnings(
 ) -> Plan:
     union, network, timeline = steps.union, steps.network, steps.timeline
     if union is not None:
-        from .reconfiguration.findings import with_findings  # noqa: PLC0415  most scenarios have no configure steps
-
         return with_findings(plan, union, errors.assumptions, timeline.warnings)
     plan = with_assumptions(plan, variant, names, errors.assumptions)
     plan = with_required_switches(plan, variant)
@@ -320,8 +320,6 @@ def build_network(variant: LoadedVariant) -> PlannedNetwork:
 def _plan_states(variant: LoadedVariant, origin: LoadedVariant, *, ipv6: bool) -> PlannedStates | None:
     if not variant.scenario.has_configure_steps:
         return None
-    from .reconfiguration.states import plan_states  # noqa: PLC0415  most scenarios have no configure steps
-
     return plan_states(variant, origin, ipv6=ipv6)
 
 
@@ -343,8 +341,6 @@ def _plan_devices(
     names = read_names(scenario.network, errors)
     model = None
     if uses_port_model(scenario.network) or scenario.has_configure_steps:
-        from .topology.port_model import build_port_model  # noqa: PLC0415  most files have no named ports
-
         model = build_port_model(variant, names, errors, origin)
         names = model.names
     runs_programs = is_test or bool(origin.scenario.programs)

@@ -7,6 +7,9 @@ from ..assumptions import AssumptionCode
 from ..name_matching import format_names
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.model import FirewallCommand, Plan
+lazy from ..net.protocols.firewall.loading import load_doubts
+lazy from ..secrets import redact
+lazy from .router_rules import command_histories, firewall_commands
 
 
 def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
@@ -21,8 +24,6 @@ def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
             hosts_by_doubt.setdefault(doubt, {})[host] = None
     if not hosts_by_doubt:
         return
-    from ..secrets import redact  # noqa: PLC0415  slow to import
-
     for doubt, hosts in hosts_by_doubt.items():
         reason = f"the firewall rules of {format_names(list(hosts))} are assumed to load, but {redact(doubt)}"
         yield ConditionalAssumption(
@@ -38,14 +39,10 @@ def command_sequences(plan: Plan) -> Iterator[tuple[str, tuple[FirewallCommand, 
         if host.firewall:
             yield host.owner, host.firewall
     for name in plan.linux_hosts:
-        from .router_rules import command_histories, firewall_commands  # noqa: PLC0415  most plans have no commands
-
         for _, commands in command_histories(plan, name):
             yield name, firewall_commands(commands)
 
 
 @lru_cache(maxsize=64)
 def _find_doubts(commands: tuple[FirewallCommand, ...], interfaces: frozenset[str]) -> tuple[str, ...]:
-    from ..net.protocols.firewall.loading import load_doubts  # noqa: PLC0415  most plans have no rules
-
     return load_doubts(commands, interfaces)

@@ -12,6 +12,7 @@ from ..scenario.node_groups import split_changed_groups
 from ..scenario.source import FilePosition, Mapping, Node, Scalar, Sequence, is_edit, put, to_data
 from .fix_changes import steps_missing_from
 from .replaced_values import KeyPath, find_lost_parts, is_list, only_omits, restore_lost_parts, split_items
+lazy from ..secrets import redact
 
 _SECTIONS = ("images", "network", "traffic", "programs")
 """The sections that are compared key by key. The topology has already been expanded into the network."""
@@ -183,8 +184,6 @@ def _without_secrets(node: Node) -> Node:
         return replace(node, entries=tuple(entries))
     if len(node.text.split()) <= 1:  # a name or a number
         return node
-    from ..secrets import redact  # noqa: PLC0415  slow to import
-
     return replace(node, text=redact(node.text))
 
 

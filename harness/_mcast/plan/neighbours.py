@@ -13,6 +13,7 @@ from .types.impairment import FrameKind, Impairment
 from .types.implementations import Made
 from .types.model import Cast, Plan, PlanHost
 from .types.tools import PlanTool
+lazy from ..net.protocols.firewall.loading import filters_link_layer
 
 MAX_LEARNED_ENTRIES = 256
 """The number of neighbour entries that one lab may learn, which is enough for a mesh of 16 nodes.
@@ -90,8 +91,6 @@ def has_unknown_behaviour(plan: Plan) -> bool:
     firewalls = {host.firewall for host in plan.hosts if any(rule.tool == "nft" for rule in host.firewall)}
     if not firewalls:
         return False
-    from ..net.protocols.firewall.loading import filters_link_layer  # noqa: PLC0415  most hosts have no rules
-
     return any(map(filters_link_layer, firewalls))
 
 

@@ -31,6 +31,8 @@ from .topology.vlans import settings_of
 from .types.implementations import Made
 from .types.model import ActionKind, ExpectFound, Plan, PlanSwitch
 from .workloads.shared_sockets import find_socket_sharing_streams
+lazy from .fencing_assumptions import find_timeout_conflicts
+lazy from .knet_warnings import find_narrow_paths
 
 LONG_S = 120.0
 """The lab run time, in real seconds, at which a scenario without a ``speed`` setting gets a warning about its
@@ -75,9 +77,6 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     yield from _doubtful(_self_discoveries(plan))
     yield from _clusters(scenario)
     if any(tool.program == "corosync" for tool in plan.tools):
-        from .fencing_assumptions import find_timeout_conflicts  # noqa: PLC0415
-        from .knet_warnings import find_narrow_paths  # noqa: PLC0415  most scenarios have no cluster
-
         yield from find_narrow_paths(plan)
         yield from find_timeout_conflicts(plan)
     yield from find_late_responses(plan)

@@ -3,6 +3,7 @@
 from ..assumptions import Assumption, AssumptionCode
 from .types.model import ActionKind, Cast, ExpectProgram, ExpectQueries, ExpectTables, Plan
 from .types.tools import PlanTool
+lazy from .workloads.corosync import PlanCorosync
 
 _MULTICAST_ONLY = frozenset(
     {
@@ -69,8 +70,6 @@ def depends_on_multicast(plan: Plan) -> bool:
 
 
 def _uses_multicast(tool: PlanTool) -> bool:
-    from .workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     if not isinstance(tool, PlanCorosync) or tool.version == 6:
         return True
     return any(tool.on(host).transport.needs_multicast for host in tool.hosts)

@@ -18,6 +18,8 @@ from .types.filtering import query_packet, report_packet, report_source
 from .types.model import Cast, Plan, PlanHost, PlanStream
 from .types.multicast_paths import find_domains, find_ingress_interfaces, routed_streams
 from .types.routing import following_interfaces
+lazy from ..net.protocols.firewall.loading import load_ruleset
+lazy from .router_rules import command_histories, firewall_commands
 
 PATH_MTU = "path-mtu"
 """The subject of an assumption about packets that Linux would deliver after path MTU discovery."""
@@ -174,9 +176,7 @@ def _drops_queries(plan: Plan, host: PlanHost) -> bool:
 
 def _drops_any(plan: Plan, host: PlanHost, packets: list[Packet]) -> bool:
     """Return whether a host's firewall drops one of some incoming packets at any time."""
-    from ..net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most queriers have no rules
     from ..net.protocols.firewall.outcomes import outcome  # noqa: PLC0415
-    from .router_rules import command_histories, firewall_commands  # noqa: PLC0415
 
     for _, commands in command_histories(plan, host.owner):
         ruleset, _ = load_ruleset((*firewall_commands(commands), *host.firewall))

@@ -23,6 +23,9 @@ from .types.tools import PlanTool
 from .vendor_defaults import unverified_defaults
 from .vxlan_assumptions import default_vxlan_ports
 from .workloads.images import image_assumptions
+lazy from .cluster_assumptions import cluster_assumptions
+lazy from .device_assumptions import device_doubts
+lazy from .fencing_assumptions import fencing_assumptions
 
 _DISCOVERY = (
     "this discovery protocol is simulated as a generic exchange of multicast requests and unicast replies"
@@ -112,9 +115,6 @@ def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | Condit
                 assumption=assumption, condition=AssumptionCondition.PREDICTED, subjects=(name,)
             )
         if isinstance(written, CorosyncUse):
-            from .cluster_assumptions import cluster_assumptions  # noqa: PLC0415  rarely needed
-            from .fencing_assumptions import fencing_assumptions  # noqa: PLC0415  rarely needed
-
             yield from cluster_assumptions(variant, plan, name)
             yield from _quorum_device(variant, plan, tools[name])
             yield from fencing_assumptions(variant, plan, name)
@@ -127,8 +127,6 @@ def _may_filter_ports(plan: Plan) -> bool:
 def _quorum_device(
     variant: LoadedVariant, plan: Plan, tool: PlanTool
 ) -> Iterator[Assumption | ConditionalAssumption]:
-    from .device_assumptions import device_doubts  # noqa: PLC0415  rarely needed
-
     where = variant.where(("traffic", tool.name), key=True)
     for reason in device_doubts(plan, tool):
         doubt = AssumptionCode.QUORUM_DEVICE.assumption(file=str(where.file), line=where.line, reason=reason)

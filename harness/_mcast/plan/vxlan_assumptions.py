@@ -8,6 +8,8 @@ from ..scenario.loader import LoadedVariant
 from .firewall_assumptions import command_sequences
 from .types.model import Plan
 from .types.overlays import PORT
+lazy from ..net.protocols.firewall.loading import load_ruleset
+lazy from ..net.protocols.firewall.rules import IP_HOOKS
 
 LINUX_PORT = 8472
 _REASON = (
@@ -48,9 +50,6 @@ def _filter_conditions(plan: Plan) -> Iterator[Condition]:
             for entry in partition.rules:
                 yield from entry.conditions
     for host, commands in command_sequences(plan):
-        from ..net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most plans have no rules
-        from ..net.protocols.firewall.rules import IP_HOOKS  # noqa: PLC0415
-
         ruleset, _ = load_ruleset(commands)
         for interface in plan.interfaces_of(host):
             for rule in ruleset.reachable(interface=interface.interface, hooks=IP_HOOKS):

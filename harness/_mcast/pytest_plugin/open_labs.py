@@ -24,6 +24,8 @@ from .host_errors import correct_remedies, may_skip
 from .lab_options import HOLD, HOST_CONTROL, PCAP, with_options
 from .lab_results import attach, id_of, recorder_of
 from .shared import ASSUMPTIONS, FIXTURE, IS_CALLED_KEY, SEARCH_FIXTURE, SKIP_REASON, controls_lab, tell
+lazy from ..engine.control import client
+lazy from ..testing.fixture.holding import hold
 
 ASSUMED_KEY: pytest.StashKey[tuple[Assumption, ...]] = pytest.StashKey()
 """The item stash key for the assumptions of a fault search, whose labs have already closed."""
@@ -165,8 +167,6 @@ class OpenLabs:
 
     def _finish_test(self) -> None:
         if self._held is not None and not self._is_hold_reported:  # the test has caught its exception
-            from ..engine.control import client  # noqa: PLC0415  rarely needed
-
             with suppress(HarnessError):
                 client.end(self._held.lab._session.held_as)
             self._held = None
@@ -189,8 +189,6 @@ class OpenLabs:
         """Leave a lab running if it is the first that has failed, and the user has asked for that."""
         if not config.getoption(HOLD) or self._held is not None or not followed.is_open:
             return
-        from ..testing.fixture.holding import hold  # noqa: PLC0415  needed only with this option
-
         try:
             followed.lab.describe()  # the state cannot be read afterwards
             hold(followed.lab._session)

@@ -9,6 +9,7 @@ import shlex
 from itertools import pairwise
 
 import pytest
+lazy from _pytest.config import findpaths
 
 
 def check_option_values(config: pytest.Config) -> None:
@@ -22,8 +23,6 @@ def check_option_values(config: pytest.Config) -> None:
             misread.append(f"{option}={shlex.quote(value)}")
     if not misread or config.getoption("inifilename"):
         return
-    from _pytest.config import findpaths  # noqa: PLC0415  private, so other runs must not need it
-
     start, folders = config.invocation_params.dir, findpaths.get_dirs_from_args(tests)
     _, file, settings, *_ = findpaths.locate_config(
         start, [findpaths.get_common_ancestor(start, folders), *folders]

@@ -6,7 +6,7 @@ collection and reporting. It is closed when the session ends for any reason.
 
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
@@ -19,9 +19,7 @@ from ..review.assess import Audit
 from ..review.runs import Runs
 from .progress import show_progress
 from .shard_key import PART_KEY
-
-if TYPE_CHECKING:
-    from ..testing.sharding.durations import DurationRecorder
+lazy from ..testing.sharding.durations import DurationRecorder
 
 _PROGRESS_EVERY_S = 5.0
 """pytest shows no progress within a run, so the events only tell the pool that the run is alive."""
@@ -106,6 +104,4 @@ def _measured(config: pytest.Config) -> DurationRecorder | None:
     file: Path | None = config.getoption("--harness-durations")
     if file is None:
         return None
-    from ..testing.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
-
     return DurationRecorder(file)

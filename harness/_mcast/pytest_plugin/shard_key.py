@@ -3,12 +3,9 @@
 This module is loaded into every pytest run, so it imports only pytest.
 """
 
-from typing import TYPE_CHECKING
-
 import pytest
 
-if TYPE_CHECKING:
-    from ..testing.sharding.local_shard import LocalShard
+lazy from ..testing.sharding.local_shard import LocalShard
 
 PART_KEY: pytest.StashKey[LocalShard] = pytest.StashKey()
 """Config stash key for the shard of the selected scenarios that this machine runs.

@@ -4,12 +4,10 @@ This module is loaded into every pytest run, so it imports only pytest.
 """
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 import pytest
 
-if TYPE_CHECKING:
-    from .runner import Runner
+lazy from .runner import Runner
 
 REMARK = "remark"
 """The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""

@@ -11,6 +11,7 @@ import pytest
 
 from ..terminal import terminal_width, wrap_lines
 from .shared import ASSUMPTIONS, REMARK, RETRIES, SKIP_REASON, WARNING
+lazy from ..reporting.text.assumptions import from_data, overview
 
 
 def print_summary(
@@ -34,8 +35,6 @@ def print_summary(
     width = terminal_width() if passed else None  # the notes of a failed run can contain commands
     sections = {"scenarios": list(wrap_lines(notes, width))}
     if config.getoption("--harness-assumptions") and scenarios:
-        from ..reporting.text.assumptions import from_data, overview  # noqa: PLC0415
-
         results = {report.nodeid: from_data(getattr(report, ASSUMPTIONS)) for report in scenarios}
         listed = overview(dict(sorted(results.items())), show_all=True)
         sections["assumptions"] = list(wrap_lines(listed, width))

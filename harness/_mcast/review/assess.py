@@ -9,12 +9,15 @@ from _mcast.engine.runner.findings import Review
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.sensitivity import alternatives_limit
 from _mcast.scenario.loader import LoadedVariant
+lazy from _mcast.engine.batch.cache import Cache
+lazy from _mcast.engine.batch.coordinator import Batch
 from .checks import with_review
 from .conclusion import conclude
 from .coverage import find_untested_recoveries
 from .excess_losses import find_excess_losses
 from .other_runs import reproduce, with_failing_run
 from .variations import Variations
+lazy from .repetitions import with_repetitions
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,10 +37,7 @@ class Audit:
         """Audit an outcome, and call ``on_result`` after each prediction. Raises KeyboardInterrupt."""
         if not self.is_requested:
             return outcome
-        from _mcast.engine.batch.cache import Cache  # noqa: PLC0415  the default review needs none of these
-        from _mcast.engine.batch.coordinator import Batch  # noqa: PLC0415
         from .alternatives import with_alternatives  # noqa: PLC0415
-        from .repetitions import with_repetitions  # noqa: PLC0415
 
         batch = Batch(cache=Cache() if self.uses_cache else None, on_result=on_result)
         limit = alternatives_limit(self.alternatives, strict=self.strict)

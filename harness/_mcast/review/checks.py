@@ -30,6 +30,8 @@ from .other_runs import reproduce, with_failing_run
 from .outages import describe_outages
 from .symptoms import find_remaining_symptoms
 from .variations import Variations
+lazy from . import clusters
+lazy from .clusters import find_built_in_differences, may_end_early
 
 _MAX_PREVIEW_HOSTS = 100
 """The size of the largest network that is simulated for the sake of its warnings alone."""
@@ -78,16 +80,12 @@ def _unexpected_events(variant: LoadedVariant, history: History) -> Iterator[Ass
     """Yield the events of the clusters that no expectation states."""
     yield from coverage.find_unexpected_fencing(variant, history)
     if _claims_working_cluster(variant, history.plan):
-        from . import clusters  # noqa: PLC0415  most plans have no cluster
-
         yield from clusters.find_unexpected_stalls(variant, history)
         yield from clusters.find_split_brains(history)
 
 
 def _built_in_differences(variant: LoadedVariant, outcome: Outcome, history: History) -> Iterator[Assumption]:
     if has_cluster(history.plan):
-        from .clusters import find_built_in_differences  # noqa: PLC0415  most plans have no cluster
-
         yield from find_built_in_differences(variant, history, outcome.assumptions)
 
 
@@ -151,8 +149,6 @@ def _review_run(variant: LoadedVariant, history: History, continuation: Continua
     if not variant.faults:  # a fix may prevent the loss, and its control shows that there was a fault
         doubts += coverage.find_untested_recoveries(history)
     if _claims_working_cluster(variant, history.plan):
-        from . import clusters  # noqa: PLC0415  most plans have no cluster
-
         doubts += clusters.find_early_checks(history, lambda: continuation.history)
         doubts += clusters.find_unchecked_states(variant, history)
     return Review(doubts=tuple(doubts), warnings=warnings)
@@ -166,8 +162,6 @@ def preview(variant: LoadedVariant, plan: Plan) -> Review:
     has_recovery = any(isinstance(expectation, ExpectHeal) for expectation in plan.expectations)
     is_suspect = (has_recovery and not variant.faults) or may_expire_later(variant, plan)
     if not is_suspect and _claims_working_cluster(variant, plan):
-        from .clusters import may_end_early  # noqa: PLC0415  most plans have no cluster
-
         is_suspect = may_end_early(plan)
     if is_suspect and len(plan.hosts) <= _MAX_PREVIEW_HOSTS:
         prediction = predict_or_interrupt(plan)

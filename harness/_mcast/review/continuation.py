@@ -16,6 +16,7 @@ from _mcast.plan.controls import with_duration
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.types.model import Cast, Plan
 from _mcast.scenario.loader import LoadedVariant
+lazy from .clusters import reaction_s
 
 MARGIN_S = 60.0
 """The time for which the run continues after the timers. It allows for delayed reports and a visible loss."""
@@ -48,8 +49,6 @@ class Continuation:
         if plan.actions and any(stream.cast is Cast.MULTICAST for stream in plan.streams):
             ends_s.append(last_change_s(plan) + MARGIN_S)
         if has_cluster(plan):
-            from .clusters import reaction_s  # noqa: PLC0415  most plans have no cluster
-
             ends_s.append(last_change_s(plan) + reaction_s(plan) + MARGIN_S / 2)
         return float(round(max(ends_s)))
 

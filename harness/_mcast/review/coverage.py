@@ -32,6 +32,8 @@ from _mcast.scenario.fields import Moment
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
+lazy from _mcast.analysis.verdicts.fencing import assess_cluster, severity
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 
 _MIN_COVERAGE = 0.5
 """The share of a time window that a stream must cover. Streams often stop shortly before the end."""
@@ -148,9 +150,6 @@ def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterato
     for cluster in history.plan.tools:
         if getattr(cluster, "fencing", None) is None:
             continue
-        from _mcast.analysis.verdicts.fencing import assess_cluster, severity  # noqa: PLC0415
-        from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no fencing
-
         assert isinstance(cluster, PlanCorosync)
         expected = _expected_fencing(history.plan, cluster.number)
         assessment = assess_cluster(history, cluster)

@@ -13,6 +13,7 @@ from _mcast.plan.router_assumptions import PATH_MTU
 from _mcast.plan.traffic_changes import checked_traffic
 from _mcast.plan.types.bonds import MERGED_SETTINGS
 from _mcast.verdict.counterexamples import as_counterexample
+lazy from _mcast.analysis.verdicts.expected_faults import expects_loss
 
 _MLAG_REASON = (
     "the MLAG peers differ in their VLANs or MTU, and the lab drops the frames that either peer drops, but a "
@@ -31,11 +32,8 @@ def find_excess_losses(
                 item for item in outcome.plan.assumptions if item.parameter("subject") == MERGED_SETTINGS
             )
             found += (replace(item, reason=_MLAG_REASON) for item in merged)
-        if found:
-            from _mcast.analysis.verdicts.expected_faults import expects_loss  # noqa: PLC0415  it is rarely needed
-
-            if expects_loss(history, verdict.expectation):
-                yield from map(as_counterexample, found)
+        if found and expects_loss(history, verdict.expectation):
+            yield from map(as_counterexample, found)
 
 
 def _undiscovered_mtus(outcome: Outcome, history: History, verdict: Verdict) -> Iterator[Assumption]:

@@ -39,6 +39,7 @@ from _mcast.verdict.counterexamples import is_counterexample
 from .continuation import Continuation, has_cluster, last_change_s
 from .coverage import horizon_s
 from .harms import TOLERANCE_S, Harm, HarmKind, Onset, Period, find_onset, is_reported, is_unplugged
+lazy from .cluster_harms import find_cluster_harms
 
 _GAP = re.compile(b"\0{3,}")
 """Three or more consecutive lost datagrams. Shorter gaps are the normal result of a lossy link."""
@@ -71,8 +72,6 @@ def find_lasting_harms(
         observed = continuation.history or history
     harms = [*_find_losses(plan, observed), *_find_probe_losses(history)]
     if has_cluster(plan):
-        from .cluster_harms import find_cluster_harms  # noqa: PLC0415  most plans have no cluster
-
         harms += find_cluster_harms(plan, observed)
     groups: dict[tuple[str, HarmKind], list[Harm]] = {}
     checked_s = horizon_s(plan)

@@ -14,6 +14,7 @@ from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
 from _mcast.engine.runner.sensitivity import is_predictable
 from _mcast.verdict.acceptance import subjects_of, unaccepted
 from _mcast.verdict.counterexamples import as_counterexample
+lazy from _mcast.plan.vxlan_assumptions import LINUX_PORT
 from .bond_cases import find_failing_bond_cases
 from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
@@ -65,8 +66,6 @@ def _find_failing_ports(outcome: Outcome, variations: Variations) -> Iterator[As
     """Yield a counterexample for each VXLAN without a port that fails with the default port of Linux."""
     for item in outcome.plan.assumptions:
         if item.code is AssumptionCode.VXLAN_PORT:
-            from _mcast.plan.vxlan_assumptions import LINUX_PORT  # noqa: PLC0415  most plans have no VXLAN
-
             path = ("network", "vxlans", item.parameter("vxlan"), "port")
             if command := variations.failing_command({path: str(LINUX_PORT)}):
                 failing = replace(item, reason=f"{item.reason}; with port {LINUX_PORT}, the scenario fails")

@@ -10,6 +10,7 @@ from _mcast.analysis.verdicts.phrases import format_time
 from .continuation import has_cluster
 from .harms import LASTING_S, HarmKind, Outage
 from .lasting_harm import covers, describe_harm, find_gaps, member_pairs
+lazy from .cluster_harms import find_cluster_outages
 
 _MAX_LINES = 6
 
@@ -18,8 +19,6 @@ def describe_outages(history: History) -> tuple[str, ...]:
     """Return one line for each outage. Hosts that lose the same traffic at overlapping times share a line."""
     outages = list(_find_stream_outages(history))
     if has_cluster(history.plan):
-        from .cluster_harms import find_cluster_outages  # noqa: PLC0415  most plans have no cluster
-
         outages += find_cluster_outages(history)
     groups: list[list[Outage]] = []
     for outage in sorted(outages, key=lambda outage: outage.from_s):

@@ -23,6 +23,7 @@ from _mcast.plan.types.model import (
     ExpectQueries,
     Plan,
 )
+lazy from .cluster_harms import find_recurrence
 
 
 class _Finding(NamedTuple):
@@ -62,8 +63,6 @@ def _examine(part: Part, fault: Plan, history: History, *, is_checked: bool) -> 
     if is_checked:
         if not isinstance(symptom, ExpectCluster):
             return None
-        from .cluster_harms import find_recurrence  # noqa: PLC0415  most plans have no cluster
-
         if (period := find_recurrence(symptom, history)) is None:
             return None
         from_time, until_time = map(format_time, period)

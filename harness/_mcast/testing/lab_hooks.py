@@ -5,10 +5,9 @@ The plugin is loaded into every pytest run, so this module imports nothing.
 
 from collections.abc import Callable
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from .fixture import Lab
+lazy from .fixture import Lab
 
 Opener = Callable[..., "AbstractContextManager[Lab]"]
 """A function that opens a lab of a given scenario, and takes the keyword arguments of ``open_lab``."""

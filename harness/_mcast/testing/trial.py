@@ -9,7 +9,7 @@ from collections.abc import Callable, Generator, Iterable, Sequence
 from pathlib import Path
 
 from ..engine.batch.coordinator import Batch, PlanFactory
-from ..engine.batch.questions import Extractor, Task, Wanted
+from ..engine.batch.questions import Extractor, Task
 from ..engine.runner.predict import Prediction, predict
 from ..errors import HarnessError
 from ..plan.types.fencing import FencingKind, FencingPolicy
@@ -59,7 +59,7 @@ class TimedBatch(Batch):
             raise found.outcome.error
         return found
 
-    def answers(
+    def answers[Wanted](
         self, ask: Extractor[Wanted], plan_of: PlanFactory, size: int
     ) -> Generator[Wanted | HarnessError]:
         """Yield the result or the error for each plan. Raises TimeLimitError."""

@@ -10,6 +10,7 @@ from ..changes.change_check.acceptance import AcceptArgument
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.report import ChangeReport
 from ..ingest.load import Site
+lazy from ..rollouts.boot_check.workflow import BootCheck
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -43,8 +44,6 @@ class BootOptions:
         """Boot the hosts if the caller has requested and allowed it, and return the revised result."""
         if not (self.boot and self.allow_programs):
             return result
-        from ..rollouts.boot_check.workflow import BootCheck  # noqa: PLC0415  slow to import
-
         check = BootCheck(
             image=self.image,
             destination=None if self.write_scenario is None else Path(self.write_scenario),

@@ -25,6 +25,7 @@ from ..rollouts.procedures.ordering.order_check import check_order
 from ..site_options import SiteOptions
 from .booting import BootOptions
 from .site_options import as_strings, parse_site_options
+lazy from ..replica import change_trial
 
 
 def check_change(  # noqa: PLR0913  one parameter for each option
@@ -145,8 +146,6 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         return TicketCheck(site=after, check=compare, evaluate=evaluate).run(tickets, undo, steps=steps)
     result = compare(before, after)
     if lab or (result.unverified and after.inputs.snapshots):
-        from ..replica import change_trial  # noqa: PLC0415  slow to import
-
         if lab:
             result = change_trial.try_in_replicas(result, before, after, on_progress)
         else:

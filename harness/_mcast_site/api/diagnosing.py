@@ -10,6 +10,7 @@ from ..ingest.draft.measured_profiles import assign_profiles
 from ..ingest.load import load_site
 from ..model.flows import parse_flow
 from .site_options import as_strings, parse_site_options
+lazy from ..replica.lab_corosync import LabCorosync
 
 DEFAULT_WITHIN_S = 15.0
 _NEED_PREFIXES = ("tcp:", "udp:")
@@ -71,8 +72,6 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
         site.measured = assign_profiles(options.profile, site.switches)
     site = replace(site, flows=groups)
     if image and lab:
-        from ..replica.lab_corosync import LabCorosync  # noqa: PLC0415  Most cases need no replica.
-
         LabCorosync.of(site).prepare_image(on_progress)  # A later error would only be noted in the report.
     return diagnose_site(
         site,

@@ -2,14 +2,13 @@
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from _mcast.analysis.observations.host_checks import HostChecked
+lazy from _mcast.analysis.explanation.lab_hosts.passages import Passage
 from ..collect.namespace import list_namespace_state
 from ..model.flows import Flow
-
-if TYPE_CHECKING:
-    from _mcast.analysis.explanation.lab_hosts.passages import Passage
+lazy from ..diagnosis.passage import check_passage
+lazy from ..ingest.load import load_site
 
 
 class LabInspector:
@@ -21,9 +20,6 @@ class LabInspector:
 
     def diagnose(self, file: Path, passages: Sequence[Passage], at_s: float) -> Iterator[HostChecked]:
         """Evaluate a recorded state for each passage. A passage through unknown interfaces is omitted."""
-        from ..diagnosis.passage import check_passage  # noqa: PLC0415  slow to import
-        from ..ingest.load import load_site  # noqa: PLC0415
-
         facts = load_site([file]).outputs().facts
         for passage in passages:
             stream = passage.stream

@@ -7,7 +7,6 @@ they are compared with the evidence instead.
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import combinations
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
@@ -41,9 +40,8 @@ from .forecast import (
     running_nodes,
     with_conditions,
 )
-
-if TYPE_CHECKING:
-    from ..changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
+lazy from ..changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair, measure_delivery
+lazy from ..changes.needs.workload import Workload
 
 _TRACE = "loss-trace"
 _MIN_LOSS_S = 5.0
@@ -176,9 +174,6 @@ def _needs_tracked_connection(sender: PlanHost, receiver: PlanHost, cluster: Pla
 
 def _probe(variant: LoadedVariant, cluster: PlanCorosync, batch: TimedBatch) -> DeliveryResult:
     """Replace a cluster that has one link with probes that use its group and its ports, and predict them."""
-    from ..changes.needs.delivery_check import measure_delivery  # noqa: PLC0415  loads the needs
-    from ..changes.needs.workload import Workload  # noqa: PLC0415
-
     (link,) = cluster.knet.links
     workload = Workload(transport=cluster.transport.value, is_multicast=False, port=cluster.port)
     if cluster.transport.needs_multicast:

@@ -29,6 +29,7 @@ from .change import propose
 from .proposals import Proposal
 from .reading import Reading, is_only_configuration
 from .site_needs import SiteNeeds
+lazy from .replica.edits import usual_host_names
 
 _MAX_CANDIDATES = 24
 """The limit for the hosts, and again for the switches."""
@@ -95,8 +96,6 @@ def _copy_proposals(site: Site, reading: Reading) -> Iterator[Proposal]:
 def name_proposals(causes: Sequence[Cause], site: Site) -> Iterator[Proposal]:
     """Yield the peers' entries for /etc/hosts of each node that cannot resolve a ring address correctly."""
     for cause in filter(_concerns_names, causes):
-        from .replica.edits import usual_host_names  # noqa: PLC0415  loads the lab code
-
         if patches := usual_host_names(cause.devices, list(all_files(site.inputs))):
             text = ", and ".join(f"{describe_patches([patch])} on {patch.device}" for patch in patches)
             yield replace(propose(text, patches), causes=(cause,))

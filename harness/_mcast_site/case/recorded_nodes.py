@@ -14,6 +14,8 @@ from ..ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from ..ingest.draft.model import Draft
 from ..ingest.load import Site
 from ..model.names import match_device_name
+lazy from ..changes.needs.running_state import with_absent_nodes
+lazy from ..changes.needs.versions import resolve_versions
 
 
 def absent_nodes(site: Site, draft: Draft) -> tuple[str, ...]:
@@ -26,9 +28,6 @@ def absent_nodes(site: Site, draft: Draft) -> tuple[str, ...]:
 
 def absent_among(site: Site, names: Sequence[str]) -> tuple[str, ...]:
     """Like ``absent_nodes``, but for the given names of all nodes."""
-    from ..changes.needs.running_state import with_absent_nodes  # noqa: PLC0415  loads the needs
-    from ..changes.needs.versions import resolve_versions  # noqa: PLC0415
-
     try:
         off = with_absent_nodes(resolve_versions((site, site)).states[0], site).off
     except HarnessError:  # The input describes no cluster.

@@ -35,6 +35,16 @@ from .report import build_report
 from .reported_cause import blocking_guess, modelled_fault
 from .simulation import MODEL, ONLY_FIREWALLS, Simulation, not_attempted, simulate
 from .summary import with_blocking_guess
+lazy from . import choice
+lazy from .configured_faults import with_configured_faults
+lazy from .faulty_lines import describe_faulty_lines
+lazy from .fix_procedure import with_procedure
+lazy from .incident.replay import replay_incident
+lazy from .named_needs import doubt_unmet_flows
+lazy from .presentation.page import case_page
+lazy from .replica.clearance import evaluate_rules
+lazy from .replica.replication import replicate
+lazy from .scenario_writer import ScenarioWriter
 
 if TYPE_CHECKING:
     from .incident.result import Replay
@@ -91,8 +101,6 @@ class Case:
 
     def as_html(self) -> str:
         """Return the case as a self-contained HTML page."""
-        from .presentation.page import case_page  # noqa: PLC0415  loads Jinja
-
         return case_page(self.report, self.site.hosts if self.report.plan else ())
 
     def as_scenario(
@@ -110,8 +118,6 @@ class Case:
         further runs remove the settings that the fault and the fix do not need. If that fails, the scenario
         contains the whole site, and ``on_warning`` receives the reason.
         """
-        from .scenario_writer import ScenarioWriter  # noqa: PLC0415  loads the lab code
-
         writer = ScenarioWriter(
             report=self.report,
             reading=self.reading,
@@ -160,13 +166,9 @@ def diagnose_site(
     site = replace(site, inputs=material.inputs)
     simulation = _simulate(reading, observed, site, within_s, on_progress)
     if within_s and is_only_configuration(material):
-        from .configured_faults import with_configured_faults  # noqa: PLC0415  loads the change check
-
         on_progress("checking the needs of the cluster")
         simulation = with_configured_faults(simulation, site, reading)
     if site.options.flows:
-        from .named_needs import doubt_unmet_flows  # noqa: PLC0415  loads the change check
-
         simulation = replace(simulation, doubts=(*simulation.doubts, *doubt_unmet_flows(site)))
     if simulation.findings or simulation.doubts:
         reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
@@ -224,8 +226,6 @@ class _LabStages:
         replication = replay = None
         incident = past_incident(self.index, self.observed)
         if incident is not None and is_unverified:
-            from .incident.replay import replay_incident  # noqa: PLC0415  loads the lab code
-
             replay = replay_incident(
                 site,
                 reading,
@@ -244,8 +244,6 @@ class _LabStages:
             and all(cause in verified.causes for cause in causes_to_fix(reading))
         )
         if needs_replica and not is_complete and not self.simulation.explains(reading):
-            from .replica.replication import replicate  # noqa: PLC0415  loads the lab code
-
             replication = replicate(
                 site,
                 reading,
@@ -258,8 +256,6 @@ class _LabStages:
         if replication is not None:
             reading = replication.with_causes(reading)
         elif lab_within_s != 0 and has_snapshots and reading.exit_code is ExitCode.UNVERIFIED:
-            from .replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
-
             reading, replication = evaluate_rules(site, reading, self.on_progress, lab_within_s, before_lab)
         return self._conclude(reading, replay, replication)
 
@@ -276,8 +272,6 @@ class _LabStages:
         may_search = bool(self.within_s)
         if not reading.faults and not (may_search and is_only_configuration(reading.material)):
             return None, reading
-        from . import choice  # noqa: PLC0415  loads the change check
-
         proposals = diagnosed_proposals(reading, self.simulation)
         if replication is not None and (tested := replication.fix(reading)):
             proposals.insert(0, Proposal(fix=tested, causes=_same_causes(reading)))
@@ -301,14 +295,10 @@ class _LabStages:
         if replay is not None:
             fix = replay.choose_fix(fix, is_open=not has_cause and reading.assessment.next_step is None)
         if fix is not None and not fix.change.obstacles and self.within_s:
-            from .fix_procedure import with_procedure  # noqa: PLC0415  loads the change check
-
             fix = replace(fix, report=with_procedure(fix.report, self.site, self.on_progress))
         described = None if fix is None else fix.report
         report = build_report(reading, index.timeline, self.observed, simulation.reproduction, described)
         if fix is not None and self.site.inputs.snapshots:
-            from .faulty_lines import describe_faulty_lines  # noqa: PLC0415  loads the change check
-
             lines = describe_faulty_lines(fix, causes_to_fix(reading), self.site)
             cause = f"{report.summary.cause} {lines}".rstrip()
             report = replace(report, summary=replace(report.summary, cause=cause))

@@ -4,6 +4,8 @@ from importlib import import_module
 
 import click
 
+lazy from .live.probe_tool import probe_tool
+
 _MODULES = {
     "audit": "configs.audit",
     "check-change": "configs.check_change",
@@ -21,8 +23,6 @@ _MODULES = {
 def load_command(name: str) -> click.Command:
     """Import and return a subcommand."""
     if name not in _MODULES:
-        from .live.probe_tool import probe_tool  # noqa: PLC0415  the other commands need no probes
-
         return probe_tool(name)
     command: click.Command = import_module(f".{_MODULES[name]}", __package__).command
     return command

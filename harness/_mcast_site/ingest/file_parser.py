@@ -16,6 +16,8 @@ from _mcast.scenario.cluster_config.read import read as read_cluster
 from _mcast.scenario.source.decoding import decode
 from _mcast.scenario.source.reader import MAX_DEPTH
 from _mcast.secrets import redact
+lazy from _mcast.net.protocols.listening.listener import Listener
+lazy from _mcast.net.wire import pcap
 from ..facts import Place
 from ..facts.gaps import Gap, GapKind
 from ..model.devices import Device
@@ -50,6 +52,7 @@ from .outputs.firewall.nft_scripts import FLUSH_RULESET
 from .outputs.log_stream import read_log
 from .outputs.read import read
 from .outputs.switching.switch_log import is_switch_message
+lazy from ..diagnosis.listener_facts import facts_from_summary
 
 CAPTURE = "packet capture"
 """The name of the section that represents a capture file."""
@@ -457,10 +460,6 @@ def is_long_log(member: Member) -> bool:
 
 def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> ParsedOutput:
     """Analyse a capture as ``mcast listen --read`` does. The section's range counts frames, not lines."""
-    from _mcast.net.protocols.listening.listener import Listener  # noqa: PLC0415  rarely needed
-    from _mcast.net.wire import pcap  # noqa: PLC0415
-    from ..diagnosis.listener_facts import facts_from_summary  # noqa: PLC0415
-
     listener, count, began_s, last_s = Listener(), 0, 0.0, 0.0
     with member.open() as stream:
         pcap.reject_pcapng(stream, member.name, InputFileError)

@@ -17,6 +17,7 @@ from _mcast.files import write_atomically
 from _mcast.plan.live_steps import LiveScenario
 from _mcast.scenario.loader import load
 from _mcast.testing.fixture.session import LabFailure, Session
+lazy from _mcast.engine.netns.replica.execution import run_trial
 from .budget import Budget
 
 _EMPTY_LAB = """\
@@ -45,8 +46,6 @@ class TrialLab:
 
     def run(self, trial: Trial) -> Sequence[Observation]:
         """Run a trial. Raises StalledError, OutOfTimeError, LabError or HostError."""
-        from _mcast.engine.netns.replica.execution import run_trial  # noqa: PLC0415  needs Linux
-
         self._budget.check()
         if self._session is None or not self._session.is_usable:
             self.close()

@@ -11,21 +11,8 @@ The time of the last report is inferred from the expiry, and random loss cannot 
 For a table expectation, only the last change is reported.
 """
 
-from typing import TYPE_CHECKING
-
 from .model import Explanation, Hop, HopKind
 from .text import lines
-
-if TYPE_CHECKING:
-    from .trace import explain
+lazy from .trace import explain
 
 __all__ = ["Explanation", "Hop", "HopKind", "explain", "lines"]
-
-
-def __getattr__(name: str) -> object:
-    """Import ``explain`` lazily, since runs that meet all expectations do not need it."""
-    if name != "explain":
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from .trace import explain  # noqa: PLC0415
-
-    return explain

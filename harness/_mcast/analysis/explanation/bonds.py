@@ -1,7 +1,6 @@
 """Explanations for bonds: which member link carried a datagram, and how a failover contributed to a loss."""
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING
 
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.link_aggregation import arp_headers, datagram_headers
@@ -13,9 +12,7 @@ from _mcast.plan.types.disconnections import Disconnection
 from _mcast.plan.types.model import ActionKind, Cast, End, Plan, PlanHost, PlanLink, PlanStream
 from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
-
-if TYPE_CHECKING:
-    from .steps import ExecutedStep
+lazy from .steps import ExecutedStep
 
 
 def is_standby(link: PlanLink, steps: Iterable[ExecutedStep]) -> bool:

@@ -15,8 +15,11 @@ from _mcast.plan.types.filtering import query_packet, report_packet, report_sour
 from _mcast.plan.types.model import ActionKind, Cast, PlanHost
 from _mcast.plan.types.streams import with_reply_ports
 from _mcast.text import abbreviate
+lazy from _mcast.net.protocols.firewall.host import HostFirewall, problems
+lazy from _mcast.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
 from .reasons import Evidence, possible_cause
 from .subject import TracedDatagram
+lazy from .lab_hosts.loaded_rules import find_loaded_rule, loaded_firewall
 
 _MAX_QUOTED = 2
 _DROPS = re.compile(r"\b(drop|reject)\b", re.IGNORECASE)
@@ -31,11 +34,8 @@ def drops_datagram(
     Return an empty string if the datagram passes, or None if the rules cannot be evaluated.
     """
     stream = case.stream
-    if not stream.is_udp:
-        from _mcast.net.protocols.firewall.host import problems  # noqa: PLC0415  most streams use UDP
-
-        if problems(case.network.hosts[name].firewall, (stream.protocol,)):
-            return None
+    if not stream.is_udp and problems(case.network.hosts[name].firewall, (stream.protocol,)):
+        return None
     return _dropping_rule(case, name, direction, case.to_packet(case.fragments, state))
 
 
@@ -75,9 +75,6 @@ def drops_routed_datagram(case: TracedDatagram, ingress: PlanHost, egress: PlanH
     has_planned_rules = router in case.network.plan.linux_hosts and not describe_programs(case, router)
     if not has_planned_rules and not case.is_observed:
         return ""
-    from _mcast.net.protocols.firewall.rules import UnsupportedRuleError  # noqa: PLC0415  most routers have no rules
-    from .lab_hosts.loaded_rules import loaded_firewall  # noqa: PLC0415
-
     if (firewall := loaded_firewall(case, router)) is None:
         return ""
     # The trace does not know whether a unicast datagram is a reply.
@@ -130,8 +127,6 @@ def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet
     )
     # For other streams, ``lab_hosts.findings`` applies the diagnosis of the host's state.
     if is_recorded or has_own_rules or (case.program and describe_changers(case, name)):
-        from .lab_hosts.loaded_rules import find_loaded_rule  # noqa: PLC0415  most hosts have no Linux state
-
         rule = find_loaded_rule(case, host, direction, packet)
         if rule or is_recorded:
             return rule
@@ -142,9 +137,6 @@ def _planned_rule(case: TracedDatagram, host: PlanHost, direction: Direction, pa
     """Like ``drops_datagram``, but evaluate only the ``firewall`` that the scenario specifies."""
     if not host.firewall:
         return ""
-    from _mcast.net.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have no firewall
-    from _mcast.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError  # noqa: PLC0415
-
     try:
         firewall = HostFirewall.of(host.firewall, case.network.plan.addresses_of(host))
         assert firewall is not None

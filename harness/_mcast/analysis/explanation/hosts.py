@@ -33,6 +33,7 @@ from .reasons import Evidence, possible_cause, root_cause, root_causes, sentence
 from .receiver_groups import lacks_route
 from .subject import HEADER_BYTES, TracedDatagram
 from .tools.messages import describe_unusable_address, is_in_ring
+lazy from .lab_hosts.loaded_rules import find_fragment_filter
 
 
 def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = None) -> Hop:  # noqa: PLR0911  one per obstacle
@@ -183,8 +184,6 @@ def _describe_fragment_filter(case: TracedDatagram) -> str:
     """Name a rule that tests for fragments. The test is not evaluated, so it explains only a known loss."""
     if len(case.fragments) == 1:
         return ""
-    from .lab_hosts.loaded_rules import find_fragment_filter  # noqa: PLC0415  most datagrams are not fragmented
-
     rule = find_fragment_filter(case, case.network.hosts[case.receiver])
     return rule and f"probably drops {_describe_fragment(case)} in its firewall (rule: {rule})"
 

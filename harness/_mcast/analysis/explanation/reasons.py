@@ -9,12 +9,9 @@ failure, and a *consequence* is the effect on a switch. Unmarked reasons are evi
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from .rules import in_brackets
-
-if TYPE_CHECKING:
-    from .network_state import NetworkState
+lazy from .network_state import NetworkState
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

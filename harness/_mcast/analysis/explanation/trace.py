@@ -8,7 +8,6 @@ at slightly earlier and later times.
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import product
-from typing import TYPE_CHECKING
 
 from _mcast.name_matching import format_names
 from _mcast.net.wire.membership import Address
@@ -16,6 +15,8 @@ from _mcast.plan.resolve.device_names import chassis_of, is_cable
 from _mcast.plan.topology.bonds import HOST_PORT
 from _mcast.plan.types.live_ports import PortStatus
 from _mcast.plan.types.model import Cast, End, Plan, PlanStream
+lazy from _mcast.config.cluster import Transport
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.model import ClusterLink
 from ..observations.phrases import format_time
@@ -51,10 +52,8 @@ from .tools.delays import explain_delay
 from .tools.messages import between_cluster_interfaces, cluster_of, with_later_address
 from .tools.start_up import skip_start_up
 from .vxlans import vxlan_hop, vxlan_of
-
-if TYPE_CHECKING:
-    from _mcast.plan.workloads.corosync import PlanCorosync
-    from .knet import KnetTracer
+lazy from .knet import KnetTracer
+lazy from .tools.stalls import trace_stall
 
 NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
 _TAG = 4
@@ -184,8 +183,6 @@ def _explain_hops(case: TracedDatagram, number: int, delivered: bool | None) -> 
 
 def _explain_stall(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation | None:
     """Explain a lost message by the large packet that holds it up, or return None if there is none."""
-    from .tools.stalls import trace_stall  # noqa: PLC0415  most plans have no cluster
-
     log = case.network.history.clusters
     together_s = log.together_s(cluster.number, case.receiver, case.sender)
     if case.sender not in log.members(cluster.number, case.receiver, together_s):
@@ -251,14 +248,10 @@ def explain_down_link(
 
 
 def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
-    from _mcast.config.cluster import Transport  # noqa: PLC0415  most plans have no cluster
-
     return cluster.on(node).transport is Transport.KNET
 
 
 def _knet_tracer(case: TracedDatagram, cluster: PlanCorosync) -> KnetTracer:
-    from .knet import KnetTracer  # noqa: PLC0415  most plans have no cluster
-
     return KnetTracer(case, cluster)
 
 

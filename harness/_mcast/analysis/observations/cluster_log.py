@@ -8,7 +8,6 @@ cannot use its quorum.
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.outages import (
@@ -18,6 +17,8 @@ from _mcast.plan.types.outages import (
     find_pauses,
     is_running,
 )
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
+lazy from _mcast.plan.workloads.corosync_fields import NodeConfiguration
 from .model import (
     ClusterAddress,
     ClusterDelivered,
@@ -33,10 +34,6 @@ from .model import (
     ToolReplies,
     ToolRequests,
 )
-
-if TYPE_CHECKING:
-    from _mcast.plan.workloads.corosync import PlanCorosync
-    from _mcast.plan.workloads.corosync_fields import NodeConfiguration
 
 
 class ClusterLog:

@@ -1,6 +1,8 @@
 """Identifies the messages that a cluster sends before a healthy network lets its ring form."""
 
 from _mcast.plan.types.implementations import Made
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
+lazy from _mcast.plan.workloads.knet import startup_s
 from .history import History
 
 
@@ -13,9 +15,6 @@ def count_startup_messages(history: History, tool: int, sender: str, receiver: s
     cluster = next((found for found in history.plan.tools if found.number == tool), None)
     if cluster is None or cluster.program != "corosync":
         return 0
-    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415
-    from _mcast.plan.workloads.knet import startup_s  # noqa: PLC0415  most plans have no cluster
-
     if not isinstance(cluster, PlanCorosync) or sender not in cluster.hosts:
         return 0
     ready_s = cluster.start_s + startup_s(cluster)

@@ -15,6 +15,7 @@ from _mcast.plan.types.model import Cast, Plan, PlanStream
 from _mcast.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
 from _mcast.plan.workloads.send_times import SendTimes
 from _mcast.plan.workloads.transit import real_time_resolution_s, virtual_time_resolution_s
+lazy from _mcast.plan.types.resets import PowerChange, with_resets
 from .boots import BootError, BootRecord
 from .cluster_log import ClusterLog, continue_numbers
 from .connection_log import ConnectionLog
@@ -207,8 +208,6 @@ class History:
         """Add the resets and the following boots to the plan's timeline."""
         self.resets = tuple(record for record in records if isinstance(record, NodeReset))
         if records:
-            from _mcast.plan.types.resets import PowerChange, with_resets  # noqa: PLC0415  few runs have resets
-
             changes = (
                 PowerChange(at_s=record.at_s, node=record.host, on=isinstance(record, NodeBooted))
                 for record in records

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from _mcast.terminal import replace_unprintable, strip_sequences
 from _mcast.text import count, mentions
+lazy from _mcast.secrets import hide_known_secrets, redact
 from .model import StepExecuted
 from .phrases import format_time
 from .program_records import (
@@ -168,8 +169,6 @@ def _without_repetitions(executions: Sequence[Execution]) -> list[Execution]:
 
 
 def _describe_execution(execution: Execution, focus: Collection[ProgramOutput]) -> Iterator[str]:
-    from _mcast.secrets import hide_known_secrets  # noqa: PLC0415  slow to import
-
     started, exited, lines = execution.started, execution.exited, execution.lines
     state = "running" if exited is None else f"exited with {format_status(exited.status)}"
     command = replace_unprintable(hide_known_secrets(started.command))
@@ -191,8 +190,6 @@ def _timed(at_s: float, text: str) -> str:
 
 def format_output(line: str) -> str:
     """Truncate a line of output for a report, and remove control characters and secrets from it."""
-    from _mcast.secrets import hide_known_secrets, redact  # noqa: PLC0415  slow to import
-
     # Secrets are removed first, because a truncated secret is no longer recognisable.
     text = hide_known_secrets(strip_sequences(line), is_fragment=True)
     text = redact(replace_unprintable(text), has_comments=False)

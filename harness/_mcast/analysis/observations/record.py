@@ -12,7 +12,9 @@ from dataclasses import MISSING, fields
 from functools import cache
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Annotated, Any, NotRequired, Self, TypedDict, cast, get_type_hints
+from typing import Annotated, Any, NotRequired, Self, TypedDict, cast, get_type_hints
+
+lazy from pydantic import TypeAdapter, ValidationError
 
 from _mcast.errors import Problem, ScenarioError, write_error
 from _mcast.net.protocols.causes import TableChangeCause
@@ -64,9 +66,6 @@ from .model import (
 from .multicast import FiltersSeen, FlowSeen, SocketsSeen
 from .program_records import LogRead, ProgramExited, ProgramOutput, ProgramStarted, SignalIncomplete
 from .stored_causes import stored_sentence
-
-if TYPE_CHECKING:
-    from pydantic import TypeAdapter, ValidationError
 
 KINDS: dict[str, type[Record]] = {
     "started": Started,

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import ip_address
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.dialect import Dialect
@@ -37,6 +36,9 @@ from _mcast.plan.types.model import (
 )
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
+lazy from _mcast.net.protocols.totem.effects import GatherReason
+lazy from _mcast.plan.router_rules import has_only_rules
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.model import ClusterLost
 from ..observations.program_groups import groups_of_programs
@@ -50,10 +52,7 @@ from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
-
-if TYPE_CHECKING:
-    from _mcast.plan.workloads.corosync import PlanCorosync
-    from .races.cluster_races import ClusterRaces
+lazy from .races.cluster_races import ClusterRaces
 
 _TOKEN_RETRANSMITS = 4.2
 """The number by which corosync divides its token timeout to obtain the token retransmission interval."""
@@ -103,8 +102,6 @@ class Selector:
             domains = [self._domain(evaluated, dialect.value) for dialect in Dialect if self._is_predicted]
             yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
         if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
-            from .races.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster
-
             if tool.number not in self._races:
                 self._races[tool.number] = ClusterRaces(self._history, tool)
             yield from self._races[tool.number].assumptions(verdict)
@@ -187,8 +184,6 @@ class Selector:
     def _bypassed_routers(self, until_s: float) -> Iterator[Assumption]:
         """Yield an assumption for each router whose kernel has more state than the lab's forwarding uses."""
         for router in self._history.userspace_routers:
-            from _mcast.plan.router_rules import has_only_rules  # noqa: PLC0415  most plans have no routes
-
             if self._history.programs.started_on(router, until_s) or not has_only_rules(self._plan, router):
                 reason = (
                     f"this kernel cannot route multicast, so the lab forwards it for {router} and applies "
@@ -260,8 +255,6 @@ class Selector:
         is_predicted = self._is_predicted
         if condition in {AssumptionCondition.PREDICTED, AssumptionCondition.IN_LAB}:
             return is_predicted == (condition is AssumptionCondition.PREDICTED)
-        from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
         assert isinstance(tool, PlanCorosync)
         until_s = end_time_s(expectation)
         if condition is AssumptionCondition.INCOMPLETE_START:
@@ -288,8 +281,6 @@ class Selector:
         This is the case if a node left the ring because it failed to receive multicast, or if a switch
         withheld the cluster's group.
         """
-        from _mcast.net.protocols.totem.effects import GatherReason  # noqa: PLC0415  most plans have no cluster
-
         until_s = end_time_s(expectation)
         was_whole = False
         for record in self._history.clusters.records:

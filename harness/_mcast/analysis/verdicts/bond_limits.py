@@ -7,6 +7,7 @@ from _mcast.plan.types.model import Expectation, Plan, Subject
 from ..observations.history import History
 from .assumptions import requires_loss
 from .balancing_bonds import describe_unmodelled_balancing
+lazy from .unresolved_neighbours import describe_unresolved_neighbour
 
 
 def describe_bond_limit(history: History, expectation: Expectation) -> str:
@@ -18,8 +19,6 @@ def describe_bond_limit(history: History, expectation: Expectation) -> str:
         return limit
     if not any(can_stop_resolution(item) for end in history.plan.impaired_ever for item in end.impairments):
         return ""
-    from .unresolved_neighbours import describe_unresolved_neighbour  # noqa: PLC0415  most plans have no such fault
-
     return describe_unresolved_neighbour(history, expectation)
 
 

@@ -17,6 +17,9 @@ from .finding import Finding
 from .knet_recovery import describe_late_return
 from .model import Status
 from .pairs import Pair, Violation
+lazy from ..explanation import explain
+lazy from ..explanation.quorum import explain_quorum
+lazy from ..explanation.trace import explain_link_failure
 
 _STOPPED = "lost in an established ring"
 _POWER_VERBS = {
@@ -302,15 +305,11 @@ def is_dropped(history: History, lost: Violation) -> bool:
 
 
 def _trace(history: History, lost: Violation) -> Explanation:
-    from ..explanation import explain  # noqa: PLC0415  only needed for failures
-
     return explain(history, lost.pair.stream, lost.pair.sender, lost.pair.receiver, lost.at_s)
 
 
 def _link_failure(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
     """Explain the kronosnet link failure that disturbed the ring, even if Totem lost no message."""
-    from ..explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
-
     from_s = expectation.since_s - cluster.token_s if expectation.new_rings is not None else 0.0
     return explain_link_failure(history, cluster, from_s, expectation.at_s)
 
@@ -327,8 +326,6 @@ def _quorum_cause(history: History, expectation: ExpectCluster, cluster: PlanCor
     found = _quorate(history, cluster, at_s)
     wrong = [node for node in expectation.quorate if node not in found]
     wrong += [node for node in found if node not in expectation.quorate]
-    from ..explanation.quorum import explain_quorum  # noqa: PLC0415  only needed for failures
-
     current = history.clusters.as_configured(cluster, at_s)
     return explain_quorum(history, current, wrong[0], at_s) if wrong else ""
 

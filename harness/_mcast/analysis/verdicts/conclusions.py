@@ -2,13 +2,10 @@
 
 from collections.abc import Sequence
 from enum import Enum, auto
-from typing import TYPE_CHECKING
 
 from . import phrases
 from .pairs import Pair, Selection
-
-if TYPE_CHECKING:
-    from .pairs import Violation
+lazy from .pairs import Violation
 
 
 class _Pattern(Enum):

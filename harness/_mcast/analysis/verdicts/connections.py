@@ -8,6 +8,7 @@ from ..observations.history import History
 from . import phrases
 from .finding import Finding
 from .model import Status
+lazy from ..explanation.connections import explain_connection
 
 
 def evaluate_connections(history: History, expectation: ExpectConnections) -> Finding:
@@ -58,6 +59,4 @@ def _describe(pairs: list[tuple[str, str]], verb: str) -> list[str]:
 
 
 def _cause(history: History, entry: PlanConnections, pair: tuple[str, str], at_s: float) -> str:
-    from ..explanation.connections import explain_connection  # noqa: PLC0415  only for failures
-
     return explain_connection(history, entry, pair, at_s)

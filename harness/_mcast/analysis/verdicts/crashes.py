@@ -10,17 +10,14 @@ an old ring. See ``engine/common/corosync_log.py`` for the race. The built-in no
 import math
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.plan.types.tools import PlanTool
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.model import ClusterFormed, ClusterStartFailed, ToolCrashed, ToolEnded
 from ..observations.phrases import format_time
 from ..observations.program_log import format_status
-
-if TYPE_CHECKING:
-    from _mcast.plan.workloads.corosync import PlanCorosync
 
 RING_MERGE = "ring-merge"
 """The ``subject`` parameter of the assumption that corosync does not abort in a merge."""
@@ -106,8 +103,6 @@ def merge_assumptions(history: History, tool: PlanTool, until_s: float) -> Itera
     """
     if tool.program != "corosync":
         return
-    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     assert isinstance(tool, PlanCorosync)
     yield from _address_assumptions(history, tool, until_s)
     if tool.transport.needs_multicast and _has_merged(history, tool, until_s):

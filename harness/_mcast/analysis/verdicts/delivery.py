@@ -14,6 +14,7 @@ from . import phrases
 from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data, rejected_by_kernel
 from .model import Status
 from .pairs import Pair, Selection, Violation, select, since_leave
+lazy from .causes import explain_duplicates
 
 _ROUNDING = 1e-9
 LOST, ARRIVED, LATE = "lost", "delivered", "late"
@@ -194,8 +195,6 @@ def with_duplicates(
     if finding.status is Status.FAILED or not wrong:
         return finding
     worst = max(wrong, key=Pair.duplicates)
-    from .causes import explain_duplicates  # noqa: PLC0415  only needed for failures
-
     cause = (
         explain_duplicates(history, worst, worst.stream.sent_at(worst.first_duplicate())) if excess else ""
     )

@@ -29,6 +29,7 @@ from _mcast.plan.types.programs import ProgramCheck
 from ..observations.history import History
 from .judge import judge_expectation
 from .model import Verdict
+lazy from .clusters import expected_cluster
 
 NO_SYMPTOM = "Unknown, because no expectation of this variant describes a symptom that can be traced."
 
@@ -138,8 +139,6 @@ def _healthy_report(expected: ExpectReport) -> Iterator[ExpectReport]:
 
 def _healthy_cluster(history: History, expected: ExpectCluster) -> Iterator[ExpectCluster]:
     """Yield an expectation for each symptom, starting with the most direct effect of a fault."""
-    from .clusters import expected_cluster  # noqa: PLC0415  most plans have no cluster
-
     hosts = expected_cluster(history, expected).hosts
     running = tuple(node for node in hosts if history.clusters.is_running(node, expected.at_s))
     plain = ExpectCluster(

@@ -34,6 +34,8 @@ from _mcast.plan.types.model import (
     ExpectTables,
     Subject,
 )
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
+lazy from _mcast.plan.workloads.knet import link_timers
 from ..observations.history import History
 from ..observations.model import HostDisturbance
 from . import phrases
@@ -129,9 +131,6 @@ def describe_token_timeout(history: History, expectation: Expectation, slack_s: 
     """
     if not isinstance(expectation, ExpectCluster):
         return ""
-    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-    from _mcast.plan.workloads.knet import link_timers  # noqa: PLC0415
-
     cluster = next(
         planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
     )

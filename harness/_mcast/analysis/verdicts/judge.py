@@ -54,6 +54,11 @@ from .silence import evaluate_silence
 from .stalls import describe_cluster_stall
 from .switch_tables import evaluate_tables, evaluated_protocols
 from .timing import evaluate_recovery, evaluate_stop
+lazy from .causes import combine_causes, explain_rejection, explain_violation
+lazy from .cluster_periods import evaluate_cluster_expectation
+lazy from .discovery import evaluate_discovery
+lazy from .latency import with_timing
+lazy from .programs import evaluate_program
 
 __all__ = [
     "Matrix",
@@ -114,12 +119,8 @@ def judge_expectation(history: History, expectation: Expectation) -> Verdict:
     first, cause = finding.first, finding.cause
     explanation: Explanation | None = None
     if finding.rejected is not None:
-        from .causes import explain_rejection  # noqa: PLC0415  only needed for failures
-
         cause = f"{explain_rejection(history, finding.rejected)} {cause}".lstrip()
     if first is not None:
-        from .causes import combine_causes, explain_violation  # noqa: PLC0415
-
         explanation = explain_violation(history, first)
         cause = combine_causes(explanation, cause)
     elif isinstance(expectation, ExpectTables) and finding.status is not Status.PASSED:
@@ -166,18 +167,12 @@ def evaluate_expectation(  # noqa: C901, PLR0911, PLR0912  one return per kind o
         case ExpectReport():
             return evaluate_report(history, expectation, slack_s)
         case ExpectCluster():
-            from .cluster_periods import evaluate_cluster_expectation  # noqa: PLC0415  most plans have no cluster
-
             return evaluate_cluster_expectation(history, expectation, slack_s)
         case ExpectConnections():
             return evaluate_connections(history, expectation)
         case ExpectProgram():
-            from .programs import evaluate_program  # noqa: PLC0415  most plans have no programs
-
             return evaluate_program(history, expectation, slack_s)
         case ExpectFound():
-            from .discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
-
             return evaluate_discovery(history, expectation, slack_s)
         case _:
             assert_never(expectation)
@@ -189,8 +184,6 @@ def _with_further_bounds(
     finding = with_duplicates(finding, history, expectation)
     if not expectation.checks_timing:
         return finding
-    from .latency import with_timing  # noqa: PLC0415  most expectations check no timing
-
     return with_timing(finding, history, expectation)
 
 

@@ -25,6 +25,10 @@ from .redundancy import (
     uses_links,
     without_device_vote,
 )
+lazy from ..explanation import outage_reasons
+lazy from ..explanation.quorum import explain_device_vote
+lazy from ..explanation.trace import explain_down_link, explain_link_failure
+lazy from .filters.tokens import explain_own_token
 
 STALL_S = 30.0
 """The minimum delivery pause for a ring to count as stalled even though its membership is unchanged."""
@@ -108,8 +112,6 @@ def _with_own_token(history: History, expectation: ExpectCluster, finding: Findi
         plan.linux_hosts or any(host.firewall for host in plan.hosts)
     ):
         return finding
-    from .filters.tokens import explain_own_token  # noqa: PLC0415  only needed for failures
-
     own_token = explain_own_token(history, expected_cluster(history, expectation), expectation.at_s)
     return replace(finding, cause=f"{finding.cause} {own_token}".strip())
 
@@ -145,8 +147,6 @@ def _combine(history: History, expectation: ExpectCluster, finding: Finding, che
         first = _cause(history, cluster, excess.node, excess.from_s + cluster.period_s + cluster.uneven_s)
     cause = ""
     if excess is not None and (first is None or not is_dropped(history, first)):
-        from ..explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
-
         cause = explain_link_failure(history, cluster, excess.from_s - 3 * cluster.token_s, expectation.at_s)
         cause = cause or describe_power_steps(history, cluster, expectation)
         if not cause:
@@ -166,8 +166,6 @@ def _combine(history: History, expectation: ExpectCluster, finding: Finding, che
 
 def _why_so_long(history: History, cluster: PlanCorosync, failed: list[Check]) -> str:
     """Explain which timers prolong an excessive outage, and why a fenced node has no quorum."""
-    from ..explanation import outage_reasons  # noqa: PLC0415  only needed for failures
-
     check = [check for check in failed if check.is_excess][-1]  # fencing matters more than a pause
     pauses = Availability(history, cluster).pauses_between(check.from_s, check.until_s)
     own = (pause for pause in pauses if pause.node == check.node)
@@ -216,8 +214,6 @@ def _device_vote(
     )
     running = (node for node in cluster.hosts if history.clusters.is_running(node, at_s))
     if nodes := without_device_vote(history, cluster, at_s):
-        from ..explanation.quorum import explain_device_vote  # noqa: PLC0415  most devices vote
-
         current = history.clusters.as_configured(cluster, at_s)
         got = f"the quorum device gives no vote to {phrases.listed(nodes)}"
         cause = explain_device_vote(history, current, nodes[0], at_s)
@@ -281,8 +277,6 @@ def _links(
     if not is_exact and are_up_within(history.guard_s):
         got = f"{got}, but a link changed too close to that time for a reliable result"
         return replace(check, status=Status.INCONCLUSIVE, got=got)
-    from ..explanation.trace import explain_down_link  # noqa: PLC0415  only needed for failures
-
     first = {item.link: item for item in reversed(down)}
     causes = (
         explain_down_link(history, cluster, number, (item.node, item.peer), at_s)

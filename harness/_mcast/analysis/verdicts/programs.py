@@ -19,6 +19,8 @@ from ..observations.program_records import (
 )
 from .finding import Finding
 from .model import Status
+lazy from ..explanation.programs.losses import describe_other_links, find_losses
+lazy from ..explanation.programs.text import describe_hosts, describe_loss
 
 _Result = tuple[Status, str]
 """The status for one host, and a verb phrase whose subject is the program."""
@@ -62,9 +64,6 @@ def _with_losses(
     finding: Finding, history: History, expectation: ExpectProgram, hosts: tuple[str, ...]
 ) -> Finding:
     """Add the multicast that the hosts were losing when they failed an expectation."""
-    from ..explanation.programs.losses import describe_other_links, find_losses  # noqa: PLC0415  for failures
-    from ..explanation.programs.text import describe_hosts, describe_loss  # noqa: PLC0415
-
     runs = _executions(history, expectation.program, hosts[0])
     times_s = [expectation.until_s]
     if expectation.check is ProgramCheck.NEVER_PRINTS:

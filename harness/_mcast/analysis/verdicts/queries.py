@@ -11,6 +11,7 @@ from ..observations.model import Queried
 from . import phrases
 from .finding import Finding
 from .model import Status
+lazy from ..explanation.missing_queries import explain_missing_queries
 
 
 def evaluate_queries(history: History, expectation: ExpectQueries, slack_s: float = 0.0) -> Finding:
@@ -63,8 +64,6 @@ def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -
     """
     if expectation.group or not expectation.count[0]:
         return ""
-    from ..explanation.missing_queries import explain_missing_queries  # noqa: PLC0415  only for failures
-
     network = NetworkState(history, expectation.until_s)
     reasons = (
         reason

@@ -21,6 +21,7 @@ from . import model, phrases
 from .finding import Finding
 from .model import Matrix, Status
 from .pairs import Pair, Violation
+lazy from .causes import explain_duplicates
 
 _ROUNDING = 1e-9
 
@@ -89,8 +90,6 @@ def evaluate_report(history: History, expectation: ExpectReport, slack_s: float 
         violations += _missed_by_listeners(history, tool, reports)
     first, cause = min(violations, key=lambda violation: violation.at_s, default=None), ""
     if first is not None and traceable and all(failure.is_duplicate for failure in traceable):
-        from .causes import explain_duplicates  # noqa: PLC0415  only needed for failures
-
         cause = explain_duplicates(history, first.pair, traceable[0].report.heard.last_s or 0.0)
         first = None
     return Finding(

@@ -16,6 +16,7 @@ from _mcast.name_matching import format_names
 from _mcast.plan.live_steps import LiveScenario, all_link_ends
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
+lazy from _mcast.plan.workloads.cluster_pace import sustainable_speed
 from ..shared import common
 from ..shared.heartbeat import HEARTBEAT
 from ..shared.host_control_option import host_control_option
@@ -79,8 +80,6 @@ def command(
     plan = _with_delay_relays(scenario.plan(), variant, delays=delays)
     if speed is not None:
         plan = replace(plan, speed=speed)
-    from _mcast.plan.workloads.cluster_pace import sustainable_speed  # noqa: PLC0415  slow to import
-
     if (slower := sustainable_speed(plan)) < plan.speed:
         click.echo(
             f"the cluster's nodes cannot keep up with speed {plan.speed:g}; using {slower:g}", err=True

@@ -23,6 +23,7 @@ from ..shared import common
 from ..shared.inputs import beside, run_inputs
 from ..shared.progress import ProgressLine
 from ..shared.reports import ReportPath, discard_earlier_reports
+lazy from . import merge
 
 _MERGE = "merge"
 _MAX_IN_MEMORY = 2
@@ -60,8 +61,6 @@ class _Report(click.Command):
     ) -> click.Context:
         if args[:1] != [_MERGE]:
             return super().make_context(info_name, args, parent, **extra)
-        from . import merge  # noqa: PLC0415  needed only for sharded runs
-
         if any(folders(Path(_MERGE))) and not merge.has_records(map(Path, args[1:])):
             return super().make_context(info_name, args, parent, **extra)
         if parent is not None:

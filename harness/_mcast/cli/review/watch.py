@@ -4,7 +4,6 @@ import os
 import shlex
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -24,13 +23,11 @@ from _mcast.reporting.tui.keyboard import Keyboard
 from _mcast.reporting.tui.lines import printable
 from _mcast.review.assess import assess
 from _mcast.scenario.loader import LoadedVariant
+lazy from _mcast.reporting.tui.feeds import Feed, FolderFeed, LabFeed
 from ..shared import common
 from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.results import Results
 from ..shared.selection import Overrides, plans, variants, warn
-
-if TYPE_CHECKING:  # importing it loads the rendering libraries
-    from _mcast.reporting.tui.feeds import Feed
 
 _EXAMPLES = """Watch a run: the state of each switch, the queries and reports, and which hosts receive from
 which senders.
@@ -104,8 +101,6 @@ def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
     check_folder(run)
     plan = plan_file.load(run / PLAN)
     if is_locked(run):
-        from _mcast.reporting.tui.feeds import FolderFeed  # noqa: PLC0415  needed only for a run in progress
-
         _follow(FolderFeed(plan, run), plain=plain)
         return ExitCode.PASSED
     records = read(run)
@@ -126,8 +121,6 @@ def _watch_prediction(
 
 
 def _watch_lab(variant: LoadedVariant, request: RunRequest, *, plain: bool) -> ExitCode:
-    from _mcast.reporting.tui.feeds import LabFeed  # noqa: PLC0415  loads the rendering libraries
-
     with LabFeed(request) as run:
         if not _follow(run, plain=plain) or run.outcome is None:
             raise KeyboardInterrupt

@@ -18,6 +18,7 @@ from _mcast.scenario.source import closest
 from _mcast.terminal import fit_terminal, wrap
 from _mcast.text import count
 from multicast_harness import shipped
+lazy from _mcast.scenario.loader import load
 from ..shared import common
 from ..shared.bundled import MODELINE_PREFIX, modeline
 
@@ -218,8 +219,6 @@ def _folder_files(folder: Path) -> dict[Path, Path]:
 
 def _source_files(entry: CatalogueEntry) -> dict[Path, Path]:
     """Return the bundled files of a scenario, keyed by their paths within the copy."""
-    from _mcast.scenario.loader import load  # noqa: PLC0415  a list needs no validation
-
     scenario = shipped.folder("scenarios") / entry.path
     files = {Path(scenario.name): scenario}
     # A customer case has a dedicated folder, with the configurations whose lines the scenario cites.

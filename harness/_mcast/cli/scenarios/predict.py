@@ -15,6 +15,8 @@ from _mcast.engine.runner.predict import predict
 from _mcast.errors import ExitCode
 from _mcast.plan.types.model import Plan
 from _mcast.review.assess import Audit, assess
+lazy from _mcast.engine.runner.request import RunRequest
+lazy from _mcast.review.runs import Runs
 from ..shared import common
 from ..shared.assumption_options import alternatives_option, no_cache_option
 from ..shared.progress import ProgressLine
@@ -74,9 +76,6 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         if folder is None:
             prediction = predict(plan, listen=listen, key=_key(plan), explains_fault=results.shows_passes)
             return assess(prediction.outcome, prediction.records, selected[number], audit)
-        from _mcast.engine.runner.request import RunRequest  # noqa: PLC0415  needed only with --folder
-        from _mcast.review.runs import Runs  # noqa: PLC0415  needed only with --folder
-
         request = RunRequest(
             plan=plan,
             backend=backends.MODEL,

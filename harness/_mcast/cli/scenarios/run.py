@@ -4,7 +4,6 @@ import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -25,6 +24,10 @@ from _mcast.output import JUNIT, PAGE, check_output, write_output
 from _mcast.review.assess import Audit
 from _mcast.review.runs import Runs
 from _mcast.site_tools import declared_advice
+lazy from _mcast.engine.netns.external.attachment import plan_preflight
+lazy from _mcast.engine.netns.external.ports import open_ports
+lazy from _mcast.reporting.html.report import report_for_outcomes
+lazy from _mcast.testing.sharding.partition import Shard
 from ..shared import common
 from ..shared.assumption_options import alternatives_option, no_cache_option
 from ..shared.host_control_option import host_control_option
@@ -35,9 +38,7 @@ from ..shared.results import Results
 from ..shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
 from ..shared.value_types import Duration
 from .run_records import RunBookkeeper, parse_shard_option
-
-if TYPE_CHECKING:
-    from _mcast.testing.sharding.partition import Shard
+lazy from .junit import write_junit
 
 _EXAMPLES = """Run each variant in a lab, and check which hosts received multicast from which senders, and
 when.
@@ -221,8 +222,6 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     coverage.close()
     _write_page(html, results)
     if junit is not None:
-        from .junit import write_junit  # noqa: PLC0415  needed only with --junit
-
         write_junit(results.outcomes, backend, junit)
     return ended if chosen else ExitCode.PASSED
 
@@ -250,9 +249,6 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
     plans = [attach_real_switch(request).plan for request in requests.values()]
     if plans and can_prompt() and not switch.allow_other_hosts:
         backends.create(backends.NETNS).check_host()
-        from _mcast.engine.netns.external.attachment import plan_preflight  # noqa: PLC0415
-        from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415  needs Linux
-
         names = tuple(switch.interfaces.values())
         click.echo(f"listening for other hosts on {', '.join(names)}", err=True)
         preflight = plan_preflight(plans[0], replace(switch, listen_s=None), confirmation(allowed=False))
@@ -264,8 +260,6 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
 def _write_page(html: Path | None, results: Results) -> None:
     """Write the HTML report, if one was requested."""
     if html is not None:
-        from _mcast.reporting.html.report import report_for_outcomes  # noqa: PLC0415  needed only with --html
-
         write_output(html, report_for_outcomes(results.outcomes, declared_advice), PAGE, option="--html")
         click.echo(f"report: {html}", err=True)
 

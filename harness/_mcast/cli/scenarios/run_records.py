@@ -7,26 +7,22 @@ imported only if durations or shards are used.
 
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from _mcast.engine.runner.backends import label, requested
 from _mcast.engine.runner.events import Event, Finished
 from _mcast.plan.types.model import Plan
-
-if TYPE_CHECKING:
-    from _mcast.testing.sharding.durations import DurationRecorder
-    from _mcast.testing.sharding.local_shard import LocalShard
-    from _mcast.testing.sharding.partition import Shard
+lazy from _mcast.testing.sharding import durations
+lazy from _mcast.testing.sharding.durations import DurationRecorder
+lazy from _mcast.testing.sharding.local_shard import LocalShard
+lazy from _mcast.testing.sharding.partition import Shard, parse_shard
 
 
 def parse_shard_option(_context: click.Context, _option: click.Parameter, text: str | None) -> Shard | None:
     """Parse the ``--shard`` option. Raises BadParameter."""
     if text is None:
         return None
-    from _mcast.testing.sharding.partition import parse_shard  # noqa: PLC0415  needed only with --shard
-
     try:
         return parse_shard(text)
     except ValueError as error:
@@ -61,14 +57,10 @@ class RunBookkeeper:
         self._measured: DurationRecorder | None = None
         self._part: LocalShard | None = None
         if chosen is not None:
-            from _mcast.testing.sharding.local_shard import LocalShard  # noqa: PLC0415  needed only with --shard
-
             self._part = LocalShard(chosen, folder, compare=compare, strict=strict)
             self._part.recorder.mark_pending()
             self.folder = self._part.folder
         elif file is not None:
-            from _mcast.testing.sharding.durations import DurationRecorder  # noqa: PLC0415  rarely needed
-
             self._measured = DurationRecorder(file)
 
     def select_for_shard(self, selection: dict[str, Plan], backend: str | None) -> dict[str, Plan]:
@@ -78,8 +70,6 @@ class RunBookkeeper:
         """
         if self._part is None and self._measured is None:
             return selection
-        from _mcast.testing.sharding import durations  # noqa: PLC0415  rarely needed
-
         runs = {}
         for key, plan in selection.items():
             self._names[key] = durations.name_of(plan, label(backend, plan))

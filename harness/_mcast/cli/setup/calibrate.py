@@ -25,6 +25,8 @@ from _mcast.testing.calibration.bench import DEFAULT_NETWORK, Bench
 from _mcast.testing.calibration.inference import LINK_LOCAL, Finding, infer
 from _mcast.testing.calibration.procedure import MAX_TIMER_S, Procedure
 from _mcast.testing.calibration.profile_file import Measurement, differs, format_profile
+lazy from _mcast.engine.netns.external.preflight import Preflight
+lazy from _mcast.testing.calibration.driver import run_procedure
 from ..shared import common
 from ..shared.other_hosts import allow_other_hosts_option, confirmation
 from ..shared.progress import ProgressLine, announce
@@ -201,8 +203,6 @@ def _calibrate(
     """Run a calibration. Return it even if it was stopped early, together with the exit code for the stop."""
     # These modules can be imported only on Linux.
     from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415
-    from _mcast.engine.netns.external.preflight import Preflight  # noqa: PLC0415
-    from _mcast.testing.calibration.driver import run_procedure  # noqa: PLC0415
 
     line = ProgressLine(sys.stderr, 1)
 

@@ -1,5 +1,7 @@
 """A command group that suggests a command for a mistyped name."""
 
+lazy from difflib import get_close_matches
+
 import click
 
 
@@ -27,8 +29,6 @@ class SuggestingGroup(click.Group):
 
 def _similar_commands(name: str, commands: list[str]) -> list[str]:
     """Return the commands that ``name`` abbreviates, or else the command with the closest spelling."""
-    from difflib import get_close_matches  # noqa: PLC0415  needed only for a mistyped name
-
     name = name.casefold()
     abbreviated = [command for command in commands if name and command.startswith(name)]
     # Swapped letters are a common error, but they make a short name look unrelated to difflib.

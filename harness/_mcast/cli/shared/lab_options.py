@@ -6,6 +6,8 @@ from collections.abc import Callable, Mapping, Sequence
 import click
 
 from _mcast.engine.control import addresses, client
+lazy from _mcast.engine.control import local_exec
+lazy from _mcast.engine.control.image_process import ImageProcess
 
 NODE = "n1"
 _ADMIN_PATHS = ("/usr/local/sbin", "/usr/sbin", "/sbin")
@@ -38,9 +40,6 @@ def run_program(entered: client.Response, argv: Sequence[str], variables: Mappin
 
     ``variables`` are added to the environment of the device's image, or else to that of this process.
     """
-    from _mcast.engine.control import local_exec  # noqa: PLC0415  most commands run no programs
-    from _mcast.engine.control.image_process import ImageProcess  # noqa: PLC0415
-
     allowed = entered.said.get("allow_host_control", False)
     image = None
     if "image" in entered.said:

@@ -4,17 +4,15 @@ import functools
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 from _mcast.engine.batch.cache import Cache
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner import backends
+lazy from _mcast.engine.batch.dask_cluster import Cluster
 from .assumption_options import no_cache_option
-
-if TYPE_CHECKING:
-    from _mcast.engine.batch.dask_cluster import Cluster
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,8 +45,6 @@ class PredictionOptions:
 
 
 def _cluster(address: str) -> Cluster:
-    from _mcast.engine.batch.dask_cluster import Cluster  # noqa: PLC0415  needed only with --dask
-
     return Cluster(address)
 
 

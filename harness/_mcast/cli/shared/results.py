@@ -17,6 +17,7 @@ from _mcast.reporting.text import outcomes
 from _mcast.reporting.text.assumptions import overview
 from _mcast.scenario.source.duration import format_elapsed
 from _mcast.terminal import terminal_width, wrap_lines
+lazy from .lab_options import usage_hints
 
 _MOST_SEVERE_FIRST = (
     ExitCode.INTERRUPTED,
@@ -106,8 +107,6 @@ class Results:
             outcome = self._with_options(event.outcome)
             click.echo(self._text(outcome))
             self._held[outcome.plan.name] = outcome.exit_code
-        from .lab_options import usage_hints  # noqa: PLC0415  needed only with --hold
-
         nodes = tuple(host.name for host in event.outcome.plan.nodes if not host.node)
         ways = f"\n{usage_hints(event.lab, nodes)}" if event.lab else ""
         click.echo(

@@ -12,6 +12,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
+lazy import pickle
 
 from _mcast import caches
 from _mcast.files import write_atomically
@@ -52,8 +53,6 @@ class Cache:
         seal, answer = kept[:_DIGEST_SIZE], kept[_DIGEST_SIZE:]
         if seal != _digest(answer):
             return None
-        import pickle  # noqa: PLC0415  most commands finish without using the cache
-
         # The file belongs to the user and is as trusted as Python's own bytecode cache.
         wanted, work = pickle.loads(answer)  # noqa: S301
         return BatchResult(question=question, wanted=wanted, work=work, is_earlier=True)
@@ -62,8 +61,6 @@ class Cache:
         """Store a prediction result in the cache for later runs."""
         if self.trouble or time.monotonic() - self._began_s < CACHE_AFTER_S:
             return
-        import pickle  # noqa: PLC0415  as above
-
         kept = pickle.dumps((answer.wanted, answer.work))
         try:
             if self._room <= 0:

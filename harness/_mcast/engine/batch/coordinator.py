@@ -12,7 +12,7 @@ from ..runner.backends import MODEL, create
 from ..runner.limit_locations import check_supported
 from . import processes
 from .cache import Cache
-from .questions import BatchResult, Extractor, Task, Wanted, answer, request_digest, task_key
+from .questions import BatchResult, Extractor, Task, answer, request_digest, task_key
 
 if TYPE_CHECKING:
     from .dask_cluster import Cluster
@@ -40,7 +40,7 @@ class Batch:
     is_broken: bool = field(default=False, init=False)
     work: int = field(default=0, init=False)
 
-    def answers(
+    def answers[Wanted](
         self, ask: Extractor[Wanted], plan_of: PlanFactory, size: int
     ) -> Generator[Wanted | HarnessError]:
         """Predict a batch of plans, and yield the result or the error for each plan in order.
@@ -55,7 +55,7 @@ class Batch:
                     self.on_result()
                 yield found.wanted if isinstance(found, BatchResult) else found
 
-    def answer(self, ask: Extractor[Wanted], plan: Plan) -> Wanted:
+    def answer[Wanted](self, ask: Extractor[Wanted], plan: Plan) -> Wanted:
         """Return the result for one plan. Raises the prediction's error if it fails."""
         (found,) = self.answers(ask, lambda _: plan, 1)
         if isinstance(found, HarnessError):

@@ -18,14 +18,13 @@ from collections.abc import Callable, Generator, Iterable
 from concurrent.futures import CancelledError
 from pathlib import Path
 from queue import Empty, SimpleQueue
-from typing import TYPE_CHECKING, Any, Self
+from typing import Any, Self
+
+lazy from distributed import Client, Future, KilledWorker, get_worker
 
 from _mcast.errors import HarnessError, HostError
 from .identity import identity
 from .questions import BatchResult, Extractor, Task, answer
-
-if TYPE_CHECKING:
-    from distributed import Client, Future
 
 _SCHEDULER_WITHIN_S = 5.0
 _WORKERS_WITHIN_S = 10.0
@@ -122,8 +121,6 @@ class Cluster:
         return self._threads
 
     def _result(self, future: Future[Any]) -> BatchResult[Any] | HarnessError:
-        from distributed import KilledWorker  # noqa: PLC0415
-
         try:
             found: BatchResult[Any] | HarnessError = self._wait_for_workers(future.result)
         except (CancelledError, OSError) as error:
@@ -177,8 +174,6 @@ def _portable_pickle(value: object) -> bytes:
 def _answer(asked_by: str, request: bytes) -> BatchResult[Any] | HarnessError:
     """Run a prediction on a Dask worker, after checking that worker and client have the same harness code."""
     if identity() != asked_by:
-        from distributed import get_worker  # noqa: PLC0415
-
         missing = (
             f"version mismatch: the worker at {get_worker().address} has multicast-harness {identity()}, "
             f"but this host has {asked_by}"

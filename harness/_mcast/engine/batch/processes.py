@@ -11,12 +11,12 @@ import warnings
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import contextmanager
 from itertools import islice
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import multiprocessing
+lazy from concurrent.futures import Future, ProcessPoolExecutor, as_completed
 
 from _mcast.net.sockets.platform import cores, is_linux
-
-if TYPE_CHECKING:
-    from concurrent.futures import Future
+lazy from ..runner.workers import die_with_parent
 
 PARALLEL_AFTER_S = 0.5
 """The time, in seconds, for which a batch runs in this process before worker processes take over the
@@ -90,8 +90,6 @@ The worker inherits the function from its parent.
 def _in_parallel[Answer](
     ask: Callable[[int], Answer], numbers: range, processes: int
 ) -> Generator[tuple[int, Answer]]:
-    from concurrent.futures import as_completed  # noqa: PLC0415  needed only for workers
-
     with _workers(ask, processes) as submit:
         for future in as_completed([submit(number, number) for number in numbers]):
             yield future.result()
@@ -102,9 +100,6 @@ def _workers[Task, Answer](
     ask: Callable[[Task], Answer], processes: int
 ) -> Iterator[Callable[[int, Task], Future[tuple[int, Answer]]]]:
     """Yield a function that submits a task with its index. An exception terminates the workers."""
-    import multiprocessing  # noqa: PLC0415  needed only for workers
-    from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415
-
     others = frozenset(child.pid for child in multiprocessing.active_children())
     executor = ProcessPoolExecutor(
         processes,
@@ -132,8 +127,6 @@ def _workers[Task, Answer](
 
 def _init_worker(ask: Callable[[Any], object], parent: int) -> None:
     """Initialise a worker process so that it exits with its parent and lets the parent handle Ctrl-C."""
-    from ..runner.workers import die_with_parent  # noqa: PLC0415
-
     global _asked  # noqa: PLW0603  per-process state of a worker
     die_with_parent(parent)
     signal.signal(signal.SIGINT, signal.SIG_IGN)

@@ -12,7 +12,7 @@ from ..runner.predict import predict_or_interrupt
 _EVENTS_PER_DEVICE = 15
 """The number of simulated events that take about as long as planning and evaluating one host or switch."""
 
-Extractor = Callable[..., Wanted]
+type Extractor[Wanted] = Callable[..., Wanted]
 """A function that extracts a result from a prediction that produced verdicts.
 
 It must be a module-level function, so that another process can import it by name. Its result must depend only

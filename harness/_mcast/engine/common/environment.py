@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
+lazy import pwd
 
 _RUNTIME = re.compile(
     r"LD_\w+|\w+SAN_OPTIONS|PYTHON(PATH|HOME)|CLASSPATH|JAVA_\w+|NODE_PATH|PERL5LIB|RUBYLIB|GEM_\w+"
@@ -124,8 +125,6 @@ def _initial_variables() -> Mapping[str, str]:
 
 
 def _home() -> str:
-    import pwd  # noqa: PLC0415  needs Unix
-
     try:
         return pwd.getpwuid(os.getuid()).pw_dir
     except KeyError:

@@ -5,13 +5,11 @@ The simulator does not import the diagnosis, so a front end passes an implementa
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from _mcast.plan.types.model import Cast, Plan, PlanStream
-
-if TYPE_CHECKING:
-    from _mcast.analysis.explanation.lab_hosts.passages import Passage
-    from _mcast.analysis.observations.host_checks import HostChecked
+lazy from _mcast.analysis.explanation.lab_hosts.passages import Passage
+lazy from _mcast.analysis.observations.host_checks import HostChecked
 
 
 class HostInspector(Protocol):

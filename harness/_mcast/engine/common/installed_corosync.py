@@ -48,6 +48,7 @@ from .corosync_log import (
 )
 from .event_records import EventContext, RecordConverter
 from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, address_of
+lazy from . import pacemaker_config
 
 _SCRIPT = (
     "import sys; sys.path.append(sys.argv[1]); "
@@ -144,8 +145,6 @@ def _fencing_settings(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) 
             "ends_in_restart": any(restart.from_s == hosted.stop_s for restart in restarts),
         }
         return {"proxmox": timers}
-    from . import pacemaker_config  # noqa: PLC0415  rarely needed
-
     delays = dict(policy.delays)
     own = tool.configuration_at(host, at_s)
     nodes = []

@@ -13,6 +13,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+lazy import grp
+lazy import pwd
 
 _STATE_FOLDERS = ("var/lib", "var/log", "var/cache", "var/spool")
 _FILE_LISTS = "var/lib/dpkg/info"
@@ -143,8 +145,6 @@ def _parse_mode(text: str) -> int:
 
 def _find_user(name: str) -> tuple[int, int]:
     """Return the IDs of a user and of its primary group, or those of root if the user is unknown."""
-    import pwd  # noqa: PLC0415  needs Unix
-
     try:
         user = pwd.getpwuid(int(name)) if name.isdecimal() else pwd.getpwnam(name or "root")
     except KeyError:
@@ -153,8 +153,6 @@ def _find_user(name: str) -> tuple[int, int]:
 
 
 def _find_group(name: str) -> int:
-    import grp  # noqa: PLC0415  needs Unix
-
     try:
         return int(name) if name.isdecimal() else grp.getgrnam(name or "root").gr_gid
     except KeyError:

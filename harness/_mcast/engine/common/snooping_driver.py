@@ -9,7 +9,7 @@ tables change, and provides a timer for the state machines' deadlines. The drive
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, ClassVar, Protocol, assert_never
+from typing import ClassVar, Protocol, assert_never
 
 from _mcast.net.protocols.bridge_table import BridgeDatabase, is_source_list_full
 from _mcast.net.protocols.causes import CauseKind
@@ -23,11 +23,9 @@ from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.net.wire.membership import Address
 from _mcast.net.wire.pim import carries_pim
 from _mcast.plan.types.model import PeerKind, PlanSwitch
+lazy from _mcast.net.protocols.bridge_vlan import BridgeVlan, SharedMessage
+lazy from _mcast.plan.types.filtering import ForwardingFilters
 from .protocol_records import Journal
-
-if TYPE_CHECKING:
-    from _mcast.net.protocols.bridge_vlan import BridgeVlan, SharedMessage
-    from _mcast.plan.types.filtering import ForwardingFilters
 
 
 def _forwarding_filters(switch: PlanSwitch) -> ForwardingFilters | None:
@@ -37,8 +35,6 @@ def _forwarding_filters(switch: PlanSwitch) -> ForwardingFilters | None:
     """
     if not any(item.ingress and item.egress for item in switch.filters):
         return None
-    from _mcast.plan.types.filtering import ForwardingFilters  # noqa: PLC0415  rarely needed
-
     return ForwardingFilters(switch)
 
 
@@ -135,8 +131,6 @@ class SnoopingDriver(ABC):
         """Create the snooping state machines for one VLAN of a bridge whose VLANs share their
         querier state.
         """
-        from _mcast.net.protocols.bridge_vlan import BridgeVlan  # noqa: PLC0415  rarely needed
-
         ports = [port.name for port in switch.ports]
         tagged = [port.name for port in switch.ports if port.tagged]
         return {

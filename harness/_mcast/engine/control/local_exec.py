@@ -21,6 +21,7 @@ from .image_process import ImageProcess
 from .messages import KERNEL
 from .mount_table import refresh_host_copies
 from .signals import HANDED_ON, available_signals
+lazy from . import remote_exec
 
 NOT_FOUND, NOT_EXECUTABLE = 127, 126
 """The exit codes that shells, ssh and docker use for a missing or non-executable program."""
@@ -56,8 +57,6 @@ def run(
     picklable. Raises HostError if the kernel denies access.
     """
     if KERNEL in namespaces:
-        from . import remote_exec  # noqa: PLC0415  most labs use the host's kernel
-
         return remote_exec.run(namespaces[KERNEL], act)
     try:
         for kind in _FOR_CHILDREN:

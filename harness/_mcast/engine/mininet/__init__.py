@@ -5,12 +5,11 @@ of the package imports Mininet.
 """
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from ..netns import NetnsBackend
-
-if TYPE_CHECKING:
-    from ..netns.links.wiring import HostSpec, LinkSpec, SwitchSpec, Wiring
+lazy from ..netns.links.wiring import HostSpec, LinkSpec, SwitchSpec, Wiring
+lazy from .installed import interpreter
+lazy from .wiring import MininetWiring
 
 
 class MininetBackend(NetnsBackend):
@@ -23,13 +22,9 @@ class MininetBackend(NetnsBackend):
 
     def check_host(self) -> None:
         """Raise HostError with a suggested fix if this host cannot run labs or lacks Mininet."""
-        from .installed import interpreter  # noqa: PLC0415
-
         interpreter()
         super().check_host()
 
 
 def _wiring(switches: Sequence[SwitchSpec], hosts: Sequence[HostSpec], links: Sequence[LinkSpec]) -> Wiring:
-    from .wiring import MininetWiring  # noqa: PLC0415  loads netlink
-
     return MininetWiring(switches, hosts, links)

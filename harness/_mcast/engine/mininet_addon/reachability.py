@@ -14,6 +14,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+lazy from mininet.log import output
+
 GROUP, PORT = "239.192.0.1", 5405
 LENGTH_S, PERIOD_S, END_S = 320.0, 1.0, 30.0
 """The duration of the multicast test, its send interval and the length of its final period, in seconds.
@@ -30,8 +32,6 @@ The sysctl values are in milliseconds.
 
 def mcast(net: Any) -> None:
     """Test multicast between all hosts, and print how long reception lasted for each sender/receiver pair."""
-    from mininet.log import output  # noqa: PLC0415  the test hosts do not need Mininet
-
     speed = max(getattr(switch, "speed", 1) for switch in net.switches)
     here = "" if speed == 1 else f" ({LENGTH_S / speed:g} s in real time)"
     output(f"*** Multicast: all hosts send to {GROUP} for {LENGTH_S:g} s{here}\n")

@@ -10,6 +10,8 @@ import math
 from _mcast.errors import LabError
 from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
+lazy from .limits import refusals
+lazy from .simulation import Simulation
 
 
 class ModelBackend:
@@ -50,8 +52,6 @@ class ModelBackend:
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return a message for each part of the plan that cannot be simulated."""
-        from .limits import refusals  # noqa: PLC0415
-
         return refusals(plan)
 
     def check_host(self) -> None:
@@ -68,8 +68,6 @@ class ModelBackend:
         del options
         if plan.has_storm:  # the simulation would never finish
             raise LabError("; ".join(self.refusals(plan)))
-        from .simulation import Simulation  # noqa: PLC0415
-
         simulation = Simulation(
             plan,
             emit,

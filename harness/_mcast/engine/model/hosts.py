@@ -33,6 +33,7 @@ from ..common.protocol_records import Journal
 from .cables import Datagram, DatagramType, LinkEnd
 from .event_queue import EventQueue
 from .report_refresh import RefreshCache
+lazy from .firewall_limits import InterfaceFirewall
 
 INTERFACE = "eth0"
 _NO_MAC = bytes(6)
@@ -570,6 +571,4 @@ def _linux(host: PlanHost, network: Plan, speed: float) -> Iterable[HostConfig]:
 def _firewall(plan: PlanHost, network: Plan) -> PacketFilter | None:
     if not plan.firewall:
         return None
-    from .firewall_limits import InterfaceFirewall  # noqa: PLC0415  most hosts have no firewall
-
     return InterfaceFirewall(plan, network, network.addresses_of(plan)).passes

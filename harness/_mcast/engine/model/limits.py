@@ -9,6 +9,9 @@ from _mcast.net.wire.membership import Address
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, Plan, PlanHost
 from _mcast.scenario.sections.bonds import BondMode
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
+lazy from . import router_firewalls
+lazy from .firewall_limits import ip_versions, unsupported_rules
 
 
 def refusals(plan: Plan) -> tuple[str, ...]:
@@ -67,8 +70,6 @@ def _linux_state(plan: Plan) -> Iterator[str]:
         return
     if not plan.linux_hosts:
         return
-    from . import router_firewalls  # noqa: PLC0415  most hosts have no Linux state
-
     remedy = "run the scenario in a lab with --backend netns or --backend virtual"
     if others := [name for name in plan.linux_hosts if not router_firewalls.is_simulated(plan, name)]:
         yield f'the model cannot evaluate the "linux" commands and files of {format_names(others)}; {remedy}'
@@ -160,8 +161,6 @@ def _firewalls(plan: Plan) -> Iterator[str]:
             carriers.setdefault(host.firewall, []).append(host)
     if not carriers:
         return
-    from .firewall_limits import ip_versions, unsupported_rules  # noqa: PLC0415  most hosts have no rules
-
     protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
     for commands, hosts in carriers.items():
         interfaces = tuple(sorted({host.interface for host in hosts}))
@@ -174,8 +173,6 @@ def _firewalls(plan: Plan) -> Iterator[str]:
 def _sends_token_to_itself(plan: Plan, host: str) -> bool:
     if not plan.tools:
         return False
-    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     clusters = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
     return any(host in cluster.hosts and cluster.on(host).transmits_own_token for cluster in clusters)
 

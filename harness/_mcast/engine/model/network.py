@@ -8,7 +8,6 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from random import Random
-from typing import TYPE_CHECKING
 
 from _mcast.analysis.observations.model import Membership
 from _mcast.errors import LabError
@@ -22,6 +21,7 @@ from _mcast.plan.types.mlag_filters import has_peer_filters, without_bypassed_fi
 from _mcast.plan.types.model import Action, End, Forgery, ImpairedEnd, Plan, PlanStream, PlanSwitch
 from _mcast.plan.types.partitions import Partition
 from _mcast.plan.types.routing import Routing, proxy_upstreams
+lazy from _mcast.plan.router_rules import commands_at
 from ..common.base import Emit
 from ..common.protocol_records import Journal
 from ..common.rate_queue import RateQueues
@@ -33,9 +33,10 @@ from .hosts import INTERFACE, SimulatedHost
 from .stp_bridges import StpBridges
 from .switches import SimulatedSwitch
 from .vxlan import OuterPacket, VxlanSwitch
+lazy from .filters import install_link_filters
+lazy from .router_firewalls import ForwardFilter
+lazy from .udp import Udp
 
-if TYPE_CHECKING:
-    from .udp import Udp
 Ends = dict[tuple[str, str], LinkEnd]
 """All link ends, keyed by device and port."""
 
@@ -69,8 +70,6 @@ class Network:
     @cached_property
     def udp(self) -> Udp:
         """The simulated UDP layer, which probe programs use for their sockets."""
-        from .udp import Udp  # noqa: PLC0415  most plans have no programs
-
         return Udp(self._plan, self._events, self.hosts, self.flows)
 
     @cached_property
@@ -130,8 +129,6 @@ class Network:
 
     def _load_rules(self, router: str, commands: Sequence[HostCommand]) -> None:
         """Replace the firewall of a router with the rules that a sequence of commands loads."""
-        from .router_firewalls import ForwardFilter  # noqa: PLC0415  most routers have no rules
-
         firewall = self.flows.paths.firewalls[router] = ForwardFilter(self._plan, router, commands)
         for interface in self._plan.interfaces_of(router):
             self.hosts[interface.name].set_firewall(partial(firewall.passes_own, interface.interface))
@@ -282,8 +279,6 @@ class Network:
 
     def partition(self, partitions: Sequence[Partition]) -> None:
         """Replace the active partitions, and install them together with the filters of the switch ports."""
-        from .filters import install_link_filters  # noqa: PLC0415  rarely needed
-
         self._partitions = partitions
         plan = without_bypassed_filters(self._plan, self._member_states)
         install_link_filters(plan, self._ends, partitions)
@@ -328,8 +323,6 @@ class Network:
                 self._joined.discard((name, stream.number))
                 self.join(name, stream)
         if name in self.flows.paths.firewalls:
-            from _mcast.plan.router_rules import commands_at  # noqa: PLC0415  see _load_rules
-
             self._load_rules(name, commands_at(self._plan, name, 0.0))
 
     def set_paused(self, node: str, *, paused: bool) -> None:

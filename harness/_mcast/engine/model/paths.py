@@ -7,7 +7,6 @@ impairments, datagrams are simulated individually instead (``LinkEnd.carry_data`
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import chain
-from typing import TYPE_CHECKING
 
 from _mcast.plan.topology.next_hops import NextHops, Routes
 from _mcast.plan.types.impairment import FrameKind, kinds_of
@@ -16,9 +15,7 @@ from _mcast.plan.types.routing import Routing
 from .cables import DatagramType, LinkEnd
 from .hosts import SimulatedHost
 from .switches import SimulatedSwitch
-
-if TYPE_CHECKING:
-    from .router_firewalls import ForwardFilter
+lazy from .router_firewalls import ForwardFilter
 
 _MIN_FORWARDING_TTL = 2
 """The minimum TTL that a packet needs to be forwarded by a router.

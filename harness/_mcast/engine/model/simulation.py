@@ -12,7 +12,6 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from itertools import groupby
-from typing import TYPE_CHECKING
 
 from _mcast.analysis.observations.model import Phase, Remark
 from _mcast.net.protocols.dialect import Dialect
@@ -34,9 +33,7 @@ from ..common.base import Emit
 from ..common.timeline import Timeline
 from .event_queue import EventQueue
 from .network import Network
-
-if TYPE_CHECKING:
-    from .probes import Probes
+lazy from .probes import Probes
 
 _SETTLE_REAL_S = 0.03
 """The time, in real seconds, that a lab on an idle host needs to converge before the scenario starts."""
@@ -103,8 +100,6 @@ class Simulation:
             yield from switch.machines()
 
     def _make_tools(self) -> Probes:
-        from .probes import Probes  # noqa: PLC0415  most plans have no tools
-
         return Probes(self._plan, self._events, self.network.udp, self._emit)
 
     # --- settling -----------------------------------------------------------------------------------------

@@ -4,18 +4,27 @@ A lab creates no named objects on the host. All resources are held by the file d
 process, so the kernel removes them when that process exits for any reason.
 """
 
-from typing import TYPE_CHECKING
+lazy from collections.abc import Mapping
 
 from _mcast.analysis.observations.model import Remark
 from _mcast.errors import HostError
 from _mcast.plan.types.model import Plan
 from ..common.base import Emit, Options
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from .external.ports import ExternalPort
-    from .links.wiring import MakeWiring
+lazy from ..common.neighbour_table import reserved_neighbours
+lazy from ..control.host_protection import protect_host
+lazy from .external.attachment import attached
+lazy from .external.ports import ExternalPort
+lazy from .fencing.requirements import check_real_time
+lazy from .hosts import required_tools
+lazy from .lab import Lab
+lazy from .links.veth_wiring import VethWiring
+lazy from .links.wiring import MakeWiring
+lazy from .linux.error_hints import refused
+lazy from .linux.userns import check_isolation, isolate
+lazy from .network.limits import refusals, socket_buffer_refusals
+lazy from .sandbox import cgroups
+lazy from .switches import vswitchd
+lazy from .workloads import installed_programs
 
 
 class NetnsBackend:
@@ -33,8 +42,6 @@ class NetnsBackend:
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return the reasons why this backend cannot run the plan."""
-        from .network.limits import refusals, socket_buffer_refusals  # noqa: PLC0415
-
         if (plan.programs or plan.booted_nodes) and plan.speed != 1:
             return (
                 "programs run in real time on this backend; set the speed to 1, or use --backend virtual",
@@ -48,31 +55,21 @@ class NetnsBackend:
 
     def check_host(self) -> None:
         """Raise HostError with a suggested fix if this host cannot run labs."""
-        from .linux.userns import check_isolation  # noqa: PLC0415
-
         check_isolation()
 
     def check_tools(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if the plan needs a missing program, privilege or device."""
         if plan.installed_fencing:
-            from .fencing.requirements import check_real_time  # noqa: PLC0415
-
             check_real_time(plan)
-        if plan.booted_nodes:
-            from .sandbox import cgroups  # noqa: PLC0415
-
-            if not cgroups.is_available():
-                raise HostError(
-                    'in namespaces, a node with "init" needs root and a kernel with cgroup v2',
-                    "use --backend virtual, or run as root",
-                )
+        if plan.booted_nodes and not cgroups.is_available():
+            raise HostError(
+                'in namespaces, a node with "init" needs root and a kernel with cgroup v2',
+                "use --backend virtual, or run as root",
+            )
         self.check_programs(plan)
 
     def check_programs(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if the plan needs a missing program or real switch."""
-        from .hosts import required_tools  # noqa: PLC0415
-        from .switches import vswitchd  # noqa: PLC0415
-
         mapped = {plan.switch(name).chassis for name in plan.real_switches}
         if unmapped := [name for name in plan.requires_real if name not in mapped]:
             raise HostError(
@@ -82,8 +79,6 @@ class NetnsBackend:
         required_tools.check_tools(plan)
         vswitchd.check_tools(plan)
         if plan.tools:
-            from .workloads import installed_programs  # noqa: PLC0415  most plans have no tools
-
             installed_programs.check_tools(plan)
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
@@ -93,21 +88,12 @@ class NetnsBackend:
         The process is left in a separate network namespace. Raises HostRefusedError with a suggested fix if
         the kernel rejects an operation.
         """
-        from ..common.neighbour_table import reserved_neighbours  # noqa: PLC0415
-        from .external.attachment import attached  # noqa: PLC0415
-
         with reserved_neighbours(plan, emit), attached(plan, options.real_switch, emit) as external:
             self._run_isolated(plan, options, emit, external)
 
     def _run_isolated(
         self, plan: Plan, options: Options, emit: Emit, external: Mapping[str, ExternalPort]
     ) -> None:
-        from ..control.host_protection import protect_host  # noqa: PLC0415
-        from .lab import Lab  # noqa: PLC0415  pyroute2 takes 0.3 s to import
-        from .links.veth_wiring import VethWiring  # noqa: PLC0415
-        from .linux.error_hints import refused  # noqa: PLC0415
-        from .linux.userns import isolate  # noqa: PLC0415
-
         isolate()
         try:
             if not options.allow_host_control and (warning := protect_host()):

@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from functools import partial
 from importlib import import_module
 from types import TracebackType
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from _mcast.analysis.observations.model import HostDisturbance, Phase
 from _mcast.errors import HarnessError, LabError
@@ -50,16 +50,17 @@ from .workloads.query_sniffers import QuerySniffers
 from .workloads.repeaters import Repeaters
 from .workloads.router_daemons import RouterDaemons
 from .workloads.traffic import TrafficSockets
-
-if TYPE_CHECKING:
-    from ..common.programs import AcceptCommands, Controller
-    from .boot.booted_nodes import BootedNodes
-    from .fencing.devices import FencingDevices
-    from .persistent.command_relay import CommandRelay
-    from .persistent.daemon import LabDaemon
-    from .sandbox.scheduled_programs import ScheduledPrograms
-    from .workloads.multicast_watch.watch import MulticastWatch
-    from .workloads.probes import Probes
+lazy from ..common.programs import AcceptCommands, Controller
+lazy from ..control import addresses
+lazy from .boot.booted_nodes import BootedNodes
+lazy from .fencing.devices import FencingDevices
+lazy from .fencing.node_resets import NodeResets
+lazy from .persistent.command_relay import CommandRelay
+lazy from .persistent.daemon import LabDaemon
+lazy from .persistent.lockstep import Lockstep
+lazy from .sandbox.scheduled_programs import ScheduledPrograms
+lazy from .workloads.multicast_watch.watch import MulticastWatch
+lazy from .workloads.probes import Probes
 
 _LAST_OUTPUT_S = 0.01
 """The time, in real seconds, for which programs are still recorded after the end of the scenario."""
@@ -285,8 +286,6 @@ class Lab:
 
     def serve_test(self, controller: Controller) -> None:
         """Serve a test's requests until the test has finished. A stream is sent only on request."""
-        from .persistent.lockstep import Lockstep  # noqa: PLC0415  see build
-
         assert self._options.programs is not None
         assert self._multicast is not None
         self._phase("run")
@@ -339,8 +338,6 @@ class Lab:
     # --- helpers ------------------------------------------------------------------------------------------
 
     def _create_daemon(self, keep: PersistentLabSettings) -> LabDaemon:
-        from .persistent.daemon import LabDaemon  # noqa: PLC0415  see build
-
         daemon = LabDaemon(
             keep,
             self._plan,
@@ -367,9 +364,6 @@ class Lab:
         self, streams: LiveTraffic, request: AcceptCommands, timeline: LiveTimeline
     ) -> CommandRelay:
         """Let the commands of a persistent lab use a lab that a test has controlled."""
-        from ..control import addresses  # noqa: PLC0415  only after a failure
-        from .persistent.command_relay import CommandRelay  # noqa: PLC0415
-
         relay = CommandRelay(request.name, self._loop)
         self._stack.callback(relay.close)
         address = addresses.bind(request.name)
@@ -380,8 +374,6 @@ class Lab:
         return relay
 
     def _make_tools(self) -> Probes:
-        from .workloads.probes import Probes  # noqa: PLC0415  most plans have no tools
-
         screen = self._stalls.screen
         return Probes(self._plan, self._loop, self._clock, screen, self._devices, self._mount_namespace)
 
@@ -435,8 +427,6 @@ class Lab:
 
     def _boot_nodes(self) -> None:
         """Boot the nodes on the running switches, and then prepare the tools, which need their addresses."""
-        from .boot.booted_nodes import BootedNodes  # noqa: PLC0415  rarely needed
-
         assert self._fencing is not None and self._tools is not None
         self._phase("boot")
         # A cluster that forms during the boot must meet the same links as it does later.
@@ -477,9 +467,6 @@ class Lab:
                 self._emit(record)
 
     def _open_fencing(self) -> None:
-        from .fencing.devices import FencingDevices  # noqa: PLC0415  rarely needed
-        from .fencing.node_resets import NodeResets  # noqa: PLC0415
-
         follow_reset = (lambda *_: None) if self._tools is None else self._tools.follow_reset
         resets = NodeResets(self._plan, self._loop, self._clock, self._emit, self._execute, follow_reset)
         self._fencing = FencingDevices(resets, self._loop, self._devices.namespaces)
@@ -497,8 +484,6 @@ class Lab:
         self._reassembly.scale_timeouts()
 
     def _watch_multicast(self) -> None:
-        from .workloads.multicast_watch.watch import MulticastWatch  # noqa: PLC0415  rarely needed
-
         self._multicast = MulticastWatch(
             self._loop, self._clock, self._repeaters.emit, self._devices.enter_host
         )
@@ -511,8 +496,6 @@ class Lab:
             capture.flush()
 
     def _open_programs(self) -> None:
-        from .sandbox.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
-
         if self._options.programs is None:
             raise LabError("this lab has not been allowed to run the programs of the scenario")
         assert self._multicast is not None

@@ -6,16 +6,16 @@ from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from importlib import import_module
-from typing import TYPE_CHECKING
 
 from _mcast.errors import HarnessError, HostError
 from _mcast.net.sockets.platform import is_linux, require_linux
+lazy from _mcast.plan.types.model import Plan
 from ..kernels.support import is_supported_host
 from ..long_lived import long_lived_objects
-
-if TYPE_CHECKING:
-    from _mcast.plan.types.model import Plan
-    from ..common.base import Backend, Emit, Options
+lazy from ..common.base import Backend, Emit, Options
+lazy from ..kernels import cache
+lazy from ..virtual import VirtualBackend
+lazy from ..virtual.idle_kernels import booting_ahead
 
 Factory = Callable[..., "Backend"]
 
@@ -121,8 +121,6 @@ def check_available(name: str, *, is_test: bool = False) -> None:
 
     Virtual time must pass a trial, and ``is_test`` specifies that a test will control the next lab.
     """
-    from ..virtual import VirtualBackend  # noqa: PLC0415  backends are imported on first use
-
     backend = create(name)
     backend.check_host()
     if isinstance(backend, VirtualBackend):
@@ -153,8 +151,6 @@ def booting_for_test(option: str | None) -> AbstractContextManager[None]:
     """Return a context in which a kernel boots, if a test with a backend option is likely to need it."""
     if (option or AUTO) not in {AUTO, VIRTUAL} or not is_supported_host():
         return nullcontext()
-    from ..virtual.idle_kernels import booting_ahead  # noqa: PLC0415  needs Linux
-
     return booting_ahead()
 
 
@@ -187,8 +183,6 @@ def without_backend_option(message: str) -> str:
 
     Such a command uses virtual time by itself as soon as the kernel is installed.
     """
-    from ..kernels import cache  # noqa: PLC0415  needed only for this error
-
     return _VIRTUAL_ADVICE.sub(cache.REMEDY, message)
 
 

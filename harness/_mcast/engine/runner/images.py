@@ -16,11 +16,17 @@ from _mcast.plan.types.model import Plan
 from _mcast.plan.types.programs import PlanProgram
 from _mcast.plan.workloads.images import ownership_assumptions
 from _mcast.plan.workloads.real_programs import installed_clusters
+lazy from _mcast.config.boot_limits import ONLY_IN_VIRTUAL_TIME
 from ..common.base import Backend
 from ..images import attributes, trees
 from ..images.prepared import PreparedImage
 from .container_limits import container_assumptions, planned_uses
 from .events import Listener, PhaseEntered
+lazy from ..common.probe_programs import installed_program
+lazy from ..netns.sandbox.cgroups import is_delegated
+lazy from ..netns.sandbox.image_root import can_remove_folders
+lazy from ..netns.workloads.installed_programs import required_programs
+lazy from ..node_programs.isolation import TOOL_PATH
 
 
 def prepare_images(
@@ -58,8 +64,6 @@ def prepare_images(
 
 def remaining_assumptions(plan: Plan, backend: Backend | None) -> Iterator[Assumption]:
     """Yield the plan's assumptions, except those about boot settings that the backend applies."""
-    from _mcast.config.boot_limits import ONLY_IN_VIRTUAL_TIME  # noqa: PLC0415  most plans have no images
-
     is_virtual = bool(getattr(backend, "kernel", ""))
     for assumption in plan.assumptions:
         if not (is_virtual and assumption.reason.startswith(ONLY_IN_VIRTUAL_TIME)):
@@ -68,8 +72,6 @@ def remaining_assumptions(plan: Plan, backend: Backend | None) -> Iterator[Assum
 
 def _undelegated_cgroup(plan: Plan, backend: Backend | None) -> Iterator[Assumption]:
     if plan.booted_nodes and backend is not None and backend.name == "netns":
-        from ..netns.sandbox.cgroups import is_delegated  # noqa: PLC0415  most plans boot no node
-
         reason = (
             "this host's systemd may rearrange the cgroups of the booted nodes; use virtual time, or start "
             "mcast with systemd-run --scope -p Delegate=yes"
@@ -80,8 +82,6 @@ def _undelegated_cgroup(plan: Plan, backend: Backend | None) -> Iterator[Assumpt
 
 def _permanent_folders(plan: Plan, backend: Backend | None) -> Iterator[Assumption]:
     if plan.used_images and backend is not None and backend.name in {"netns", "mininet"}:
-        from ..netns.sandbox.image_root import can_remove_folders  # noqa: PLC0415  needs Linux
-
         reason = (
             "without root on this kernel, a program that removes or replaces a folder of an image gets an "
             "I/O error; use virtual time, root or Linux 6.6"
@@ -147,9 +147,6 @@ def _describe_obstacle(program: PlanProgram, image: PreparedImage) -> str:
 
 def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:
     """Yield an error for each program of an installed tool that is missing in an image of its host."""
-    from ..netns.workloads.installed_programs import required_programs  # noqa: PLC0415  needs Linux
-    from ..node_programs.isolation import TOOL_PATH  # noqa: PLC0415
-
     installed = [tool for tool in plan.tools if tool.made is Made.SYSTEM]
     for tool, image in product(installed, plan.used_images):
         programs: dict[str, str] = {}
@@ -167,7 +164,6 @@ def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterato
 
 def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None:
     """Raise ScenarioError if the corosync of an image was built without the transport of its cluster."""
-    from ..common.probe_programs import installed_program  # noqa: PLC0415  slow to import
     from ..netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
     for tool, image in product(installed_clusters(plan), plan.used_images):

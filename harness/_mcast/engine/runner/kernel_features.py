@@ -11,7 +11,13 @@ from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
 from _mcast.errors import LabError
+lazy from _mcast.config.linux_commands import parse_command
+lazy from _mcast.plan.types.routing import stays_on_link
 from ..child_process import call_in_child
+lazy from ..common.inspection import inspected_streams
+lazy from ..netns.linux import userns
+lazy from ..netns.linux.error_hints import hint_for_errno
+lazy from ..netns.linux.namespaces import create_namespace, inside
 
 if TYPE_CHECKING:
     from _mcast.analysis.observations.history import History
@@ -99,10 +105,7 @@ def try_features(features: Sequence[KernelFeature]) -> Iterator[tuple[KernelFeat
 
     The caller must be an isolated child process, with which the network namespace of the attempts vanishes.
     """
-    from _mcast.config.linux_commands import parse_command  # noqa: PLC0415
     from ..netns.hosts.commands import find_tool, run_commands  # noqa: PLC0415  only the child loads the backend
-    from ..netns.linux.error_hints import hint_for_errno  # noqa: PLC0415
-    from ..netns.linux.namespaces import create_namespace, inside  # noqa: PLC0415
 
     with inside(create_namespace()):
         run_commands([parse_command("ip link add name v0 type veth peer name v1")])
@@ -140,8 +143,6 @@ def describe_missing_features(history: History) -> Iterator[str]:
 
 
 def _try_in_isolation(features: Sequence[KernelFeature]) -> list[tuple[KernelFeature, str, str]]:
-    from ..netns.linux import userns  # noqa: PLC0415  only the child loads the backend
-
     userns.isolate()
     return list(try_features(features))
 
@@ -160,9 +161,6 @@ def _find_user(history: History, feature: KernelFeature) -> ProgramStarted | Non
 
 
 def _has_routable_group(history: History) -> bool:
-    from _mcast.plan.types.routing import stays_on_link  # noqa: PLC0415  doctor needs no plan
-    from ..common.inspection import inspected_streams  # noqa: PLC0415
-
     groups = [stream.group for stream in inspected_streams(history.plan)]
     groups += (ip_address(channel.group) for log in history.multicast.values() for channel in log.sent)
     return not all(map(stays_on_link, groups))

@@ -10,6 +10,7 @@ from dataclasses import replace
 from _mcast.net.sockets import platform
 from _mcast.plan.types.implementations import Made
 from _mcast.plan.types.model import Cast, Plan
+lazy from _mcast.plan.workloads.cluster_pace import sustainable_speed
 from ..common.priority import can_raise_priority
 
 LABS_PER_CORE = 12
@@ -96,8 +97,6 @@ def limit_speed(plan: Plan) -> tuple[Plan, tuple[str, ...]]:
     """Return the plan at a speed that a lab can sustain, and a remark if the speed was lowered."""
     if not plan.tools:
         return plan, ()
-    from _mcast.plan.workloads.cluster_pace import sustainable_speed  # noqa: PLC0415  loads the cluster types
-
     speed = sustainable_speed(plan)
     if speed == plan.speed:
         return plan, ()

@@ -7,12 +7,13 @@ import struct
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from _mcast.analysis.observations.model import Record
 from _mcast.errors import HarnessError, LabError
 from _mcast.net.sockets.system_calls import memfd_create
 from _mcast.plan.types.model import Plan
+lazy from _mcast.net.sockets.loop import Loop
 from ..common.base import Backend, Emit, Options
 from ..common.processor_watch import ProcessorWatch
 from ..common.programs import Advance, Call, Finish, LabConnection, Reply, Request
@@ -21,9 +22,6 @@ from .detach import outlive_parent
 from .folder import LOG
 from .pool import grace_period_s
 from .workers import Worker, check_host
-
-if TYPE_CHECKING:
-    from _mcast.net.sockets.loop import Loop
 
 _HEADER = struct.Struct("!I")
 _TEARDOWN_LIMIT_S = 20.0

@@ -20,6 +20,7 @@ from _mcast.verdict.acceptance import Acceptance, subjects_of, unaccepted, used_
 from _mcast.verdict.counterexamples import is_counterexample
 from .findings import Review
 from .program_checks import ALLOW_OPTION
+lazy from ..common.programs import TimeStalledError
 
 if TYPE_CHECKING:
     from _mcast.analysis.comparison.model import Comparison
@@ -136,8 +137,6 @@ class Outcome:
     @property
     def is_stalled(self) -> bool:
         """Return whether a program stalled virtual time, which makes the run inconclusive."""
-        from ..common.programs import TimeStalledError  # noqa: PLC0415  predictions do not load it
-
         return isinstance(self.error, TimeStalledError)
 
     @property

@@ -19,6 +19,9 @@ from _mcast.errors import Problem, ScenarioError
 from _mcast.plan.serialize.keys import from_keys, to_keys
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.tools import PlanTool
+lazy from _mcast.plan.serialize.tool_keys import to_specific_tool_record
+lazy from _mcast.plan.workloads.tool_kinds import PLAN_CLASSES
+lazy from .secret_filter import without_known_secrets
 
 _TEXT_TYPES: dict[str, Any] = {
     "IPv4Address": IPv4Address,
@@ -48,8 +51,6 @@ def dump(plan: Plan, origin: str = "") -> str:
     read without parsing the whole plan.
     """
     if plan.programs:
-        from .secret_filter import without_known_secrets  # noqa: PLC0415  slow to import
-
         plan = without_known_secrets(plan)
     before = {_ORIGIN: origin} if origin else {}
     return json.dumps({**before, **_encode(plan)}, ensure_ascii=False)
@@ -113,8 +114,6 @@ def _decode(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
     if value["is"] == _COMMON_TOOL_CLASS:
-        from _mcast.plan.serialize.tool_keys import to_specific_tool_record  # noqa: PLC0415  rarely needed
-
         value = to_specific_tool_record(value)
     kind: str = value["is"]
     if kind in _TEXT_TYPES:
@@ -129,8 +128,6 @@ def _decode(value: Any) -> Any:
 
 def classes() -> dict[str, type]:
     """Return every dataclass and enum that a Plan can contain, by name. The first call takes about 20 ms."""
-    from _mcast.plan.workloads.tool_kinds import PLAN_CLASSES  # noqa: PLC0415  writing a plan needs no registry
-
     return _classes(*PLAN_CLASSES.values())
 
 

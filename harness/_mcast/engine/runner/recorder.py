@@ -28,10 +28,14 @@ from _mcast.plan.serialize.text import digest
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.real_programs import runs_real_programs
 from _mcast.scenario.source.duration import format_elapsed
+lazy from _mcast.analysis.verdicts.programs import describe_misbehaviour
 from ..common.base import Backend, Options, is_cpu_bound
 from ..common.inspection import HostInspector
 from .events import PROGRESS_EVERY_S, LabLeftRunning, Listener, PhaseEntered, Progress
 from .outcome import Outcome
+lazy from .host_diagnosis import diagnose_hosts
+lazy from .kernel_features import describe_missing_features
+lazy from .secret_filter import hide_in_expectation
 
 HOLD_PHASE = "hold"
 """The name of the phase in which a lab is left running after its scenario has ended.
@@ -185,8 +189,6 @@ class RunMonitor:
     def _diagnose_hosts(self) -> None:
         if self._inspector is None or self._folder is None:
             return
-        from .host_diagnosis import diagnose_hosts  # noqa: PLC0415  most plans need none
-
         for record in diagnose_hosts(History(self._kept(), self._plan), self._folder, self._inspector):
             self._keeper.write(record)
 
@@ -209,12 +211,8 @@ class RunMonitor:
             fault_cause = find_fault_cause(history, verdicts) if self._explains_fault else ""
             is_pass_doubtful = bool(self._impaired) and may_pass_through_stall(history)
             if plan.programs and overall(verdicts) is not Status.PASSED:
-                from .kernel_features import describe_missing_features  # noqa: PLC0415  only for failures
-
                 missing = describe_missing_features(history)
             if plan.programs:
-                from .secret_filter import hide_in_expectation  # noqa: PLC0415  slow to import
-
                 verdicts = tuple(
                     replace(item, expectation=hide_in_expectation(item.expectation)) for item in verdicts
                 )
@@ -279,11 +277,8 @@ def find_fault_cause(history: History, verdicts: Iterable[Verdict]) -> str:
 
 def _describe_fault(history: History) -> str:
     """Describe a crash, an unexpected exit or forbidden output, or return an empty string."""
-    if history.plan.programs:
-        from _mcast.analysis.verdicts.programs import describe_misbehaviour  # noqa: PLC0415  most plans have no programs
-
-        if misbehaviour := describe_misbehaviour(history):
-            return misbehaviour
+    if history.plan.programs and (misbehaviour := describe_misbehaviour(history)):
+        return misbehaviour
     return describe_crashes(history)
 
 

@@ -10,6 +10,7 @@ import re
 from pathlib import Path
 
 from _mcast.scenario.source.decoding import decode, normalise_pasted_text
+lazy from .scenario_redaction import redact_scenario
 
 _MAY_EMBED = re.compile(r"""config["']?\s*:|<cluster\b|<fence|(?:programs|linux|linux_states)["']?\s*:""")
 _OMITTED = b"# The scenario was not copied, because its secrets could not be removed.\n"
@@ -25,8 +26,6 @@ def scenario_copy(file: Path) -> bytes:
     text = normalise_pasted_text(decode(original, "replace").replace("\r\n", "\n"))
     if _MAY_EMBED.search(text) is None:
         return original
-    from .scenario_redaction import redact_scenario  # noqa: PLC0415  the secret filter is slow to import
-
     copy = redact_scenario(text)
     if copy is None:
         return _OMITTED

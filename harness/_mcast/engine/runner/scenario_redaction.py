@@ -8,6 +8,7 @@ from typing import Any
 import yaml
 
 from _mcast.secrets import HIDDEN, hide_known_secrets, redact, redact_command, redact_file
+lazy from _mcast.scenario.cluster_config.redaction import without_secrets
 
 _CONFIGURATION = re.compile(r"<cluster[\s>]|<fencedevice|^[ \t]*totem[ \t:]*\{[ \t\r]*$", re.MULTILINE)
 _COMMENT = re.compile(r"#([^\n]*)")
@@ -113,6 +114,4 @@ def _redacted_configuration(value: str) -> str:
     """Return a cluster configuration without its secrets. Any other text is returned unchanged."""
     if _CONFIGURATION.search(value) is None:
         return value
-    from _mcast.scenario.cluster_config.redaction import without_secrets  # noqa: PLC0415  rarely needed
-
     return f"{without_secrets(value) or HIDDEN}\n"

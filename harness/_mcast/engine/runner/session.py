@@ -31,6 +31,7 @@ from .recorder import JUDGE_PHASE, RunMonitor
 from .request import RunRequest
 from .scenario_copy import scenario_copy
 from .transcripts import Transcripts
+lazy from .reseeding import compare_with_reseeding
 
 _Run = tuple[Outcome, Sequence[Record]]
 
@@ -158,8 +159,6 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
     other, others = _run_plan(second, ignore, "")
     comparison = None
     if other.status is not None:
-        from .reseeding import compare_with_reseeding  # noqa: PLC0415  only needed for comparisons
-
         leads = request.compare_leads
         comparison = compare_with_reseeding(request.plan, records, others, request.compare, model_leads=leads)
     if request.compare_leads:

@@ -17,6 +17,7 @@ from _mcast.analysis.observations.program_records import LogRead, ProgramOutput,
 from _mcast.analysis.observations.record import Recorder
 from _mcast.errors import write_error
 from _mcast.plan.types.model import Plan
+lazy from .secret_filter import SecretFilter
 
 
 class Transcripts:
@@ -35,8 +36,6 @@ class Transcripts:
         """The text of each partial line that has been written already."""
         self._hide_secrets: Callable[[Record], Record] = lambda record: record
         if has_programs or plan.programs or plan.booted_nodes:
-            from .secret_filter import SecretFilter  # noqa: PLC0415  slow to import
-
             self._hide_secrets = SecretFilter(plan).apply
 
     def write(self, record: Record) -> None:

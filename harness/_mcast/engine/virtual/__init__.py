@@ -9,16 +9,20 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from _mcast.errors import HostError
 from _mcast.net.sockets.platform import cores
-
-if TYPE_CHECKING:
-    from _mcast.plan.types.model import Plan
-    from ..common.base import Emit, Options
-    from ..common.programs import LabConnection
-    from .guest_kernel import GuestKernel
+lazy from _mcast.config.ovs_commands import VSCTL
+lazy from _mcast.plan.types.model import Plan
+lazy from ..common.base import Emit, Options
+lazy from ..common.programs import LabConnection
+lazy from ..netns import NetnsBackend
+lazy from ..netns.hosts.required_tools import tool_users
+lazy from ..netns.network.limits import refusals
+lazy from . import memory
+lazy from .connection import GuestConnection
+lazy from .guest_kernel import GuestKernel
+lazy from .persistent_labs import hold, limit_speed
 
 _machines: dict[Path, list[GuestKernel]] = {}
 """The guest kernels that this process has started, keyed by the path of the kernel executable.
@@ -63,8 +67,6 @@ class VirtualBackend:
 
         Timer limits are checked against the unscaled timers, regardless of the plan's speed.
         """
-        from ..netns.network.limits import refusals  # noqa: PLC0415
-
         return refusals(replace(plan, speed=1.0), virtual_time=True)
 
     def check_host(self) -> None:
@@ -73,8 +75,6 @@ class VirtualBackend:
 
     def check_tools(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if a firewall, switch or tool needs a missing program."""
-        from ..netns import NetnsBackend  # noqa: PLC0415
-
         NetnsBackend().check_programs(plan)
 
     def prepare(self) -> None:
@@ -82,8 +82,6 @@ class VirtualBackend:
 
         At most one kernel is started per CPU core.
         """
-        from .guest_kernel import GuestKernel  # noqa: PLC0415
-
         kernel = self._found()
         started = _machines.setdefault(kernel, [])
         for machine in [machine for machine in started if machine.is_abandoned]:
@@ -123,21 +121,13 @@ class VirtualBackend:
                 "run the scenario again",
             )
         if keep.wanted():
-            from .persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
-
             hold(self._found(), limit_speed(plan, keep), keep, emit, options)
 
     def connect(self, plan: Plan, options: Options, emit: Emit) -> LabConnection:
         """Start a lab that a test controls, in a kernel that this process reuses for later tests."""
-        from .connection import GuestConnection  # noqa: PLC0415
-
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        from _mcast.config.ovs_commands import VSCTL  # noqa: PLC0415
-        from ..netns.hosts.required_tools import tool_users  # noqa: PLC0415
-        from . import memory  # noqa: PLC0415
-        from .guest_kernel import GuestKernel  # noqa: PLC0415
         from .running_job import run  # noqa: PLC0415
 
         kernel = self._found()

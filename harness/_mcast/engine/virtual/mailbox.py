@@ -10,13 +10,10 @@ import os
 import pickle
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+lazy from _mcast.net.sockets.loop import Loop
 from ..common.programs import Reply, Request
 from .shared_folders import SharedFolders
-
-if TYPE_CHECKING:
-    from _mcast.net.sockets.loop import Loop
 
 
 class Mailbox:

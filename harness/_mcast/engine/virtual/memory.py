@@ -1,13 +1,11 @@
 """Choose the memory limit of a User Mode Linux kernel, and report that a lab has reached it."""
 
 import os
-from typing import TYPE_CHECKING
 
 from _mcast.errors import LabError
+lazy from _mcast.plan.types.model import Plan
+lazy from _mcast.plan.workloads.real_programs import installed_clusters
 from ..kernels.memory_patches import REPORT
-
-if TYPE_CHECKING:
-    from _mcast.plan.types.model import Plan
 
 SIZE_VARIABLE = "MCAST_VIRTUAL_MEMORY_MB"
 _MIN_MB = 256
@@ -31,8 +29,6 @@ class OutOfMemoryError(LabError):
 
 def limit_mb(plan: Plan) -> int:
     """Return the memory limit for a plan's lab. Raises LabError if the user's setting is invalid."""
-    from _mcast.plan.workloads.real_programs import installed_clusters  # noqa: PLC0415  see guest_kernel
-
     if setting := os.environ.get(SIZE_VARIABLE):
         if not setting.isdecimal() or int(setting) < _MIN_MB:
             raise LabError(f'{SIZE_VARIABLE} is "{setting}"; set it to a whole number of at least {_MIN_MB}')

@@ -62,6 +62,8 @@ from .queriers import QuerierReader
 from .reader import Reader
 from .reports import ReportReader, bounds
 from .tables import TableReader
+lazy from .cluster_states import ClusterReader
+lazy from .discovered_nodes import DiscoveryReader
 
 _CLUSTER_PERIOD_S = 60.0
 """The length of a cluster's period if the scenario has neither ``until`` nor ``duration``."""
@@ -246,8 +248,6 @@ class Expectations:
             case Reports():
                 return reader(ReportReader).read(written, loc, where)
             case ClusterState():
-                from .cluster_states import ClusterReader  # noqa: PLC0415  only needed for clusters
-
                 return reader(ClusterReader).read(written, loc, where)
             case Prints() | NeverPrints() | Exits():
                 has_duration = self._variant.scenario.duration is not None
@@ -257,8 +257,6 @@ class Expectations:
             case Connects():
                 return reader(ConnectionReader).read(written, loc, where, self.connections)
             case Found():
-                from .discovered_nodes import DiscoveryReader  # noqa: PLC0415  only needed for discovery
-
                 return reader(DiscoveryReader).read(written, loc, where)
             case _:
                 assert_never(written)

@@ -11,6 +11,7 @@ from typing import Any
 
 from _mcast.assumptions import Assumption
 from _mcast.net.protocols.dialect import Dialect
+lazy from _mcast.secrets import HIDDEN, redact_command, redact_file
 from ..types.by_protocol import ByProtocol
 from ..types.model import Action, ExpectTables, HostQuerier, Plan, PlanHost, PlanSwitch
 from ..types.optional import optional_defaults
@@ -27,8 +28,6 @@ def to_keys(part: Any) -> dict[str, Any]:
         if found[name] == default:
             del found[name]
     if isinstance(part, PlanHost | Action) and part.files:
-        from _mcast.secrets import redact_file  # noqa: PLC0415  slow to import
-
         found["files"] = tuple((path, redact_file(path, text)) for path, text in part.files)
     match part:
         case PlanSwitch():
@@ -48,8 +47,6 @@ def to_keys(part: Any) -> dict[str, Any]:
             judged = part.querier.each(lambda _: True)
             found |= _two_keys(judged, "querier_judged", "mld_querier_judged", missing=False)
         case PlanProgram():
-            from _mcast.secrets import HIDDEN, redact_command  # noqa: PLC0415  slow to import
-
             found["argv"] = tuple(redact_command(part.argv))
             found.pop("substitutions", None)
             found["environment"] = tuple((name, HIDDEN) for name, _ in part.environment)

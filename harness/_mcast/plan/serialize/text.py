@@ -20,6 +20,7 @@ from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import GroupLimit, Lookup, RelayTo, SnoopingConfig, TopologyChange
 from _mcast.net.wire.dscp import format_dscp
 from _mcast.scenario.source.duration import text as seconds
+lazy from _mcast.secrets import redact_command
 from ..resolve.device_names import is_cable
 from ..settings.behaviour import describe_port_groups, describe_rate_limits
 from ..topology.port_names import with_labels
@@ -39,6 +40,7 @@ from ..types.model import (
 from ..types.routing import Forwarding
 from ..types.tools import PlanTool
 from .keys import to_keys
+lazy from .tool_keys import tool_keys
 
 _LIMIT_ACTIONS = {
     GroupLimit.REFUSE: "then rejects new groups",
@@ -99,8 +101,6 @@ def _plain(value: Any) -> Any:
         case Assumption():
             plain = without_folder(value).as_data()
         case PlanTool():
-            from .tool_keys import tool_keys  # noqa: PLC0415  most plans have no tools
-
             plain = {key: _plain(item) for key, item in tool_keys(value).items()}
         case _:
             plain = _kind(type(value).__name__) | {key: _plain(item) for key, item in to_keys(value).items()}
@@ -178,8 +178,6 @@ def _programs(plan: Plan) -> Iterator[str]:
     if plan.programs:
         yield "programs"
     for program in plan.programs:
-        from _mcast.secrets import redact_command  # noqa: PLC0415  slow to import
-
         prefix = ("ENTRYPOINT",) if program.replaces_cmd else ()
         command = " ".join((*prefix, *redact_command(program.argv))) or "the command of the image"
         yield f"  {program.name} on {program.host}: {command}"

@@ -17,6 +17,7 @@ from _mcast.net.protocols.snooping_config import GroupLimit, HeaderCheck, Snoopi
 from _mcast.net.wire.membership import Address
 from ..resolve.device_names import owner_of
 from ..types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
+lazy from ..types.filtering import dropped_reports
 
 UNSOLICITED_V2_S = 10.0
 UNSOLICITED_V3_S = 1.0
@@ -119,8 +120,6 @@ def _filters_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool
         return None
     if host.port in blocked or not switch.filters:
         return host.port in blocked
-    from ..types.filtering import dropped_reports  # noqa: PLC0415  rarely needed
-
     return dropped_reports(switch, host, group)
 
 

@@ -5,8 +5,10 @@ from dataclasses import replace
 
 from _mcast.scenario.sections.linux import LinuxState
 from _mcast.scenario.sections.network import Nodes, Router
+lazy from _mcast.config.linux_commands import parse_command
 from ..resolve.names import ErrorCollector, Loc
 from ..types.devices import HostCommand, HostFiles, PlanHost
+lazy from .boot_files import plan_init
 
 _CONFIGURATION_FILE = re.compile(
     r"/etc/(?:hosts|hostname|resolv\.conf|gai\.conf|(?:corosync|keepalived|cluster|pve)(?:/\w[\w.-]*)+)"
@@ -21,8 +23,6 @@ def read_linux(
     written: LinuxState, loc: Loc, errors: ErrorCollector
 ) -> tuple[tuple[HostCommand, ...], HostFiles]:
     """Return the commands and files of a ``linux`` section. Errors are added to ``errors``."""
-    from _mcast.config.linux_commands import parse_command  # noqa: PLC0415  most scenarios have none
-
     commands: list[HostCommand] = []
     for index, entry in enumerate(written.commands):
         here = (*loc, "commands", index)
@@ -63,8 +63,6 @@ def with_linux(host: PlanHost, written: Nodes | Router, loc: Loc, errors: ErrorC
             message = '"tagged" has no effect with "managed: off"; use a command under "linux" instead'
             errors.add((*loc, "tagged"), message, key=True)
     if isinstance(written, Nodes) and written.init is not None:
-        from .boot_files import plan_init  # noqa: PLC0415  most nodes do not boot
-
         host = replace(host, init=plan_init(written.init.files, host.owner, (*loc[:3], "init"), errors))
     commands, files = read_linux(written.linux, (*loc[:3], "linux"), errors)
     return replace(host, commands=commands, files=files, managed=written.linux.managed)

@@ -12,6 +12,8 @@ from ..resolve.names import ErrorCollector
 from ..types.devices import PlanHost, PlanSwitch
 from ..types.filters import FilterKind, SwitchFilter
 from .switch_entry import MlagPorts, SwitchEntry
+lazy from .bridge_firewall import plan_bridge_firewalls
+lazy from .private_vlans import plan_private_vlans
 
 _LINK_LOCAL = IPv6Network("fe80::/64")
 
@@ -33,8 +35,6 @@ def apply_port_filters(
         return switches
     # Most networks have no filters, and these modules load the firewall parsers.
     from .acls import AclPlanner  # noqa: PLC0415
-    from .bridge_firewall import plan_bridge_firewalls  # noqa: PLC0415
-    from .private_vlans import plan_private_vlans  # noqa: PLC0415
 
     acls = AclPlanner(entries, mlag_ports, errors)
     private = plan_private_vlans(switches, entries, errors)

@@ -19,6 +19,7 @@ from ..types.model import Action, ActionKind, End, PlanHost, PlanStream
 from ..types.network_states import ConfigureStep
 from .changes import Change
 from .mii_monitor import CarrierChange, Failover, mii_failovers, select_member
+lazy from .arp_monitor import ArpMonitors
 
 _LINKS = {ActionKind.LINK_DOWN: False, ActionKind.LINK_UP: True}
 _ONLY_CARRIERS = "in a scenario with configure steps, the ARP monitor reacts only to the loss of a carrier"
@@ -69,8 +70,6 @@ def with_arp_monitors(
     if any(action.kind is ActionKind.RECONFIGURE for action in actions):
         errors.assume((*monitored[0].loc, "arp_interval"), AssumptionCode.ARP_MONITOR, _ONLY_CARRIERS)
         return actions
-    from .arp_monitor import ArpMonitors  # noqa: PLC0415  few bonds use it
-
     simulation = ArpMonitors(network, streams)
     simulation.run(actions, end_s)
     added: list[Action] = []

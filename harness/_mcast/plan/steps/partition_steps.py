@@ -12,6 +12,7 @@ from ..types.model import ActionKind
 from ..types.partitions import Partition
 from ..types.tools import PlanTool
 from .changes import Change
+lazy from ..workloads.quorum_rules import stand_in_ports
 
 
 class PartitionSteps:
@@ -127,8 +128,6 @@ class PartitionSteps:
         """Return the value of ``Partition.stand_in_ports``."""
         if written.protocol not in {"tcp", "udp"}:
             return ()
-        from ..workloads.quorum_rules import stand_in_ports  # noqa: PLC0415  slow to import
-
         return stand_in_ports(self._tools, written.port if written.protocol == "tcp" else None)
 
 

@@ -4,7 +4,6 @@ import math
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.net.protocols.dialect import Dialect
@@ -45,11 +44,10 @@ from .power_steps import POWER_ACTIONS, PowerSteps, halting_steps
 from .silent_links import SilentLinks
 from .switch_steps import SwitchSteps
 from .tree_actions import TreeActions
-
-if TYPE_CHECKING:
-    from ..reconfiguration.steps import ConfigureSteps
-    from ..reconfiguration.union import NetworkUnion
-    from .cluster_steps import ClusterSteps
+lazy from ..reconfiguration.link_steps import ChangingLinkSteps
+lazy from ..reconfiguration.steps import ConfigureSteps
+lazy from ..reconfiguration.union import NetworkUnion
+lazy from .cluster_steps import ClusterSteps
 
 _RAPID_CONVERGENCE = "RSTP is assumed to converge immediately, but real switches can need several seconds"
 
@@ -107,9 +105,6 @@ class Timeline:
 
     def _follow_states(self, union: NetworkUnion) -> None:
         """Create the step resolvers of a network that ``configure`` steps change."""
-        from ..reconfiguration.link_steps import ChangingLinkSteps  # noqa: PLC0415  most scenarios have no such steps
-        from ..reconfiguration.steps import ConfigureSteps  # noqa: PLC0415
-
         self._cables = links = ChangingLinkSteps(union, self._idle, self._errors)
         self._power = PowerSteps(self._names, links, self._switches, self._errors)
         self._configure = ConfigureSteps(union, links, self._switches, self._power, self._tree, self._errors)
@@ -184,8 +179,6 @@ class Timeline:
 
     @cached_property
     def _clusters(self) -> ClusterSteps:
-        from .cluster_steps import ClusterSteps  # noqa: PLC0415  most scenarios have no cluster
-
         return ClusterSteps(self._names, self._network.hosts, self._streams.tools, self._power, self._errors)
 
     def _aggregate_actions(self, at_s: float, variant: LoadedVariant) -> Iterator[Action]:

@@ -5,7 +5,6 @@ Devices with errors are omitted so that the others can still be validated.
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
@@ -60,9 +59,8 @@ from .ports import NetworkWiring, Place, assign_ports, ports_of_switches
 from .routers import plan_routes
 from .spanning_tree import SpanningTree, TreeSettings
 from .vlans import is_svi_down, settings_of
-
-if TYPE_CHECKING:
-    from .port_model import PortModel
+lazy from .port_model import PortModel
+lazy from .port_wiring import wire_ports
 
 _STRICT = 1
 """The rp_filter value for strict mode (RFC 3704 section 2.2)."""
@@ -229,8 +227,6 @@ def _wire(
     if model is None:
         places, links, bonds = assign_ports(network, names, devices, errors)
         return NetworkWiring(places=places, links=list(links), bonds=list(bonds))
-    from .port_wiring import wire_ports  # noqa: PLC0415  most files have no named ports
-
     return wire_ports(model, devices, network.mtu, errors)
 
 

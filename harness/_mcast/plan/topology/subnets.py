@@ -8,13 +8,10 @@ to be a subnet. All remaining interfaces share ``network.subnet``.
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import AssumptionCode
 from ..resolve.names import ErrorCollector
-
-if TYPE_CHECKING:
-    from .numbered_device import NumberedDevice
+lazy from .numbered_device import NumberedDevice
 
 _INFERRED_PREFIX = 24
 

@@ -12,7 +12,8 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface
 from pathlib import Path
-from typing import TYPE_CHECKING
+
+lazy import networkx
 
 from _mcast.assumptions import Assumption
 from _mcast.errors import Problem
@@ -69,9 +70,6 @@ from .routing import PlanRoute
 from .state_views import StateView
 from .streams import ROUNDING, Cast, PlanStream
 from .tools import PlanTool
-
-if TYPE_CHECKING:
-    import networkx
 
 __all__ = [
     "ROUNDING",
@@ -563,8 +561,6 @@ class Plan:
         Switch nodes are broadcast domains and also have ``chassis`` and ``vlan``. A trunk has one edge per
         VLAN.
         """
-        import networkx  # noqa: PLC0415  slow to import (0.25 s), and only needed to inspect a plan
-
         graph: networkx.MultiGraph[str] = networkx.MultiGraph(name=self.name, speed=self.speed)
         for switch in self.switches:
             graph.add_node(switch.name, kind="switch", plan=switch, chassis=switch.chassis, vlan=switch.vlan)

@@ -5,18 +5,16 @@ Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the 
 
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, ClassVar, Self
+from typing import Any, ClassVar, Self
 
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.net.wire.membership import Address
 from .implementations import Made
 from .streams import Cast as StreamCast
 from .streams import with_reply_ports
-
-if TYPE_CHECKING:  # avoids a circular import
-    from .fencing import FencingPolicy
-    from .streams import PlanStream
-    from .tool_use import Use
+lazy from .fencing import FencingPolicy
+lazy from .streams import PlanStream
+lazy from .tool_use import Use
 
 STREAMS_PER_TOOL = 2
 """The number of stream numbers reserved for each probe tool.

@@ -8,6 +8,7 @@ from ..types.actions import COROSYNC_ACTIONS
 from ..types.devices import PlanHost
 from ..types.implementations import Made
 from ..types.tools import PlanTool
+lazy from .corosync import PlanCorosync
 
 
 def check_booted_nodes(
@@ -35,8 +36,6 @@ def check_booted_nodes(
 
 
 def _describe_conflict(tool: PlanTool, booted: set[str]) -> str:
-    from .corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     if not isinstance(tool, PlanCorosync):
         is_installed = tool.made is Made.SYSTEM and not booted.isdisjoint(tool.parties)
         return f'uses the built-in {tool.program}; remove "tool", or add a program' if is_installed else ""

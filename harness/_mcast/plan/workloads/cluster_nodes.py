@@ -2,13 +2,11 @@
 
 from abc import ABC
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from _mcast.scenario.source.duration import text as seconds
 from ..types.tools import PlanTool
-
-if TYPE_CHECKING:
-    from ..types.tool_use import Use
+lazy from ..types.tool_use import Use
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

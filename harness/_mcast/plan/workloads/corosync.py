@@ -24,6 +24,7 @@ from ..types.routing import stays_on_link
 from ..types.streams import Cast as StreamCast
 from .corosync_fields import CorosyncFields, NodeConfiguration
 from .probe_replies import build_reply_streams
+lazy from . import corosync_files, corosync_settings
 
 if TYPE_CHECKING:
     from _mcast.scenario.sections.tools import CorosyncUse
@@ -68,8 +69,6 @@ class PlanCorosync(CorosyncFields):
     @classmethod
     def planned(cls, use: Use[CorosyncUse]) -> Self:
         """Plan the cluster from its scenario entry, collecting validation errors."""
-        from . import corosync_files, corosync_settings  # noqa: PLC0415  labs do not need the config parsers
-
         common = cls(**use.common, **corosync_settings.cluster_settings(use), differing=())
         common = replace(common, fencing=_planned_fencing(use, common.hosts))
         differing = {

@@ -2,19 +2,17 @@
 
 import math
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, ClassVar, Self
+from typing import ClassVar, Self
 
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.source.duration import text as seconds
+lazy from _mcast.scenario.sections.tools import DiscoveryUse
 from ..types.model import Cast as StreamCast
 from ..types.model import PlanStream
 from .cluster_nodes import PlanClusterNodes, starts
 from .probe_replies import unicast_stream_number
-
-if TYPE_CHECKING:
-    from _mcast.scenario.sections.tools import DiscoveryUse
-    from ..types.tool_use import Use
+lazy from ..types.tool_use import Use
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

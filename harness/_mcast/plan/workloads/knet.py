@@ -1,12 +1,8 @@
 """Values derived from the kronosnet settings of a planned cluster."""
 
-from typing import TYPE_CHECKING
-
 from _mcast.config.cluster import KnetLink, KnetSettings, Transport
 from _mcast.net.protocols.knet.config import TICK_S, first_tick_from, ping_timers
-
-if TYPE_CHECKING:
-    from .corosync import PlanCorosync
+lazy from .corosync import PlanCorosync
 
 _MERGE_S = 2.0
 """An allowance for starting corosync and for merging the rings once the links are up."""

@@ -2,16 +2,14 @@
 
 import math
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar, Self
+from typing import ClassVar, Self
 
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.net.wire.membership import Address
+lazy from _mcast.scenario.sections.tools import McfirstUse
 from ..types.model import PlanStream
 from ..types.tools import PlanTool
-
-if TYPE_CHECKING:
-    from _mcast.scenario.sections.tools import McfirstUse
-    from ..types.tool_use import Use
+lazy from ..types.tool_use import Use
 
 _PERIOD_S = 1.0
 """The nominal period, in seconds, at which mcfirst's received datagrams are recorded.

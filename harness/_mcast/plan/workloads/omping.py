@@ -2,19 +2,17 @@
 
 import math
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, ClassVar, Self
+from typing import ClassVar, Self
 
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.net.protocols.probes.omping_config import DEFAULT_GROUPS, TransportMethod
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.source.duration import text as seconds
+lazy from _mcast.scenario.sections.tools import OmpingUse
 from ..types.model import PlanStream
 from ..types.tools import PlanTool
 from .probe_replies import build_reply_streams, reply_size
-
-if TYPE_CHECKING:
-    from _mcast.scenario.sections.tools import OmpingUse
-    from ..types.tool_use import Use
+lazy from ..types.tool_use import Use
 
 _REPLY_SIZE = 69
 """The size, in bytes, of an omping reply over IPv4, as measured in a packet capture."""

@@ -1,12 +1,8 @@
 """Find the parts of a plan that run as separate processes, whose timers a lab does not control."""
 
-from typing import TYPE_CHECKING
-
 from ..types.implementations import Made
 from ..types.model import Plan
-
-if TYPE_CHECKING:
-    from .corosync import PlanCorosync
+lazy from .corosync import PlanCorosync
 
 
 def runs_real_programs(plan: Plan) -> bool:
@@ -18,6 +14,4 @@ def installed_clusters(plan: Plan) -> list[PlanCorosync]:
     """Return the clusters that run the installed corosync."""
     if not plan.tools:
         return []
-    from .corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     return [tool for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM]

@@ -6,13 +6,10 @@ address, so it needs exclusive use of its UDP port. This module has no side effe
 
 from collections.abc import Collection, Iterable, Iterator
 from itertools import product
-from typing import TYPE_CHECKING
 
 from ..types.model import Cast, PlanHost, PlanStream
 from ..types.tools import PlanTool
-
-if TYPE_CHECKING:
-    from ..resolve.names import ErrorCollector
+lazy from ..resolve.names import ErrorCollector
 
 
 def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:

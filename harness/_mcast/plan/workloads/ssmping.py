@@ -2,7 +2,7 @@
 
 import math
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, ClassVar, Self
+from typing import ClassVar, Self
 
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.probes.cast import AnswerCast
@@ -10,13 +10,11 @@ from _mcast.net.protocols.probes.omping_config import DEFAULT_GROUPS
 from _mcast.net.wire.membership import Address
 from _mcast.net.wire.ssmping import group_of
 from _mcast.scenario.source.duration import text as seconds
+lazy from _mcast.scenario.sections.tools import AsmpingUse, SsmpingUse
 from ..types.model import PlanStream
 from ..types.tools import PlanTool
 from .probe_replies import build_reply_streams, reply_size
-
-if TYPE_CHECKING:
-    from _mcast.scenario.sections.tools import AsmpingUse, SsmpingUse
-    from ..types.tool_use import Use
+lazy from ..types.tool_use import Use
 
 HOPS = 64
 _PORT = 4321

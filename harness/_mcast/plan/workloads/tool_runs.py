@@ -20,6 +20,8 @@ from ..types.devices import PlanHost
 from ..types.implementations import Made
 from ..types.tool_use import Common, Use
 from ..types.tools import STREAMS_PER_TOOL, PlanTool
+lazy from .booting import check_booted_nodes
+lazy from .tool_kinds import PLAN_CLASSES
 
 _MARGIN_S, _MARGIN_REAL_S = 3.0, 0.1
 """The extra time allowed for a probe tool to finish.
@@ -45,8 +47,6 @@ def plan_tools(
     for name, written in scenario.traffic.items():
         if not isinstance(written, ToolUse):
             continue
-        from .tool_kinds import PLAN_CLASSES  # noqa: PLC0415  most scenarios have no tools
-
         loc: Loc = ("traffic", name)
         start_s, stop_s = _times(written, loc, times, errors)
         if written.tool == Made.SYSTEM.value and scenario.speed != 1:
@@ -65,8 +65,6 @@ def plan_tools(
         found.append(PLAN_CLASSES[type(written)].planned(use))
     _check_ports(found, scenario.speed, errors)
     if any(host.init for host in hosts):
-        from .booting import check_booted_nodes  # noqa: PLC0415  most nodes do not boot
-
         check_booted_nodes(scenario, names, hosts, found, errors)
     return tuple(found)
 

@@ -8,13 +8,11 @@ group in the row below those switches. A gap is left wherever a link passes thro
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import TYPE_CHECKING
+
+lazy import networkx
 
 from .devices import Device, Link, Network
 from .model import BoxKind
-
-if TYPE_CHECKING:
-    import networkx
 
 _MAX_SIDE_BY_SIDE = 8
 """The maximum length of a chain of switches that is drawn in a single row.
@@ -73,8 +71,6 @@ def rows_of(network: Network) -> Iterator[Rows]:
 
     The components are ordered by their first device.
     """
-    import networkx  # noqa: PLC0415  takes 0.25 s to import, and only diagrams need it
-
     graph = networkx.Graph()
     graph.add_nodes_from(device.name for device in network.devices)
     graph.add_edges_from((cable.a, cable.b) for cable in network.cables if cable.a != cable.b)
@@ -107,8 +103,6 @@ class _RowArranger:
         self._group(hanging)
 
     def _level(self, joining: list[Device], graph: networkx.Graph[str], with_nodes: set[str]) -> None:
-        import networkx  # noqa: PLC0415  slow to import
-
         core = graph.subgraph(device.name for device in joining)
         order = {device.name: place for place, device in enumerate(joining)}
         done: set[str] = set()
@@ -197,8 +191,6 @@ def _top(part: networkx.Graph[str], order: dict[str, int], with_nodes: set[str])
     If the network is a short chain, the top row holds all switches. Otherwise it holds the centre of the
     graph.
     """
-    import networkx  # noqa: PLC0415  slow to import
-
     names = sorted(part, key=order.__getitem__)
     ends = [name for name in names if part.degree[name] == 1]
     is_chain = (

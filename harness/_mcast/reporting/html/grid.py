@@ -26,6 +26,7 @@ from ..timeline.summary import verdict_summary
 from .assumptions import anonymized
 from .masking import Mask
 from .templating import render_template
+lazy from ..text import comparison
 
 _PASSED = "passed"
 _STATE_BY_EXIT_CODE = {
@@ -189,8 +190,6 @@ def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
     if outcome.other is not None and outcome.other.error is not None:
         return f"could not be compared with {outcome.other.backend}: {_reason(outcome.other, ())}"
     if outcome.comparison is not None:
-        from ..text import comparison  # noqa: PLC0415  most runs have no comparison
-
         return comparison.phrase(outcome.comparison)
     return next(iter(outcome.remarks), "the run was interrupted")
 

@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+lazy import yaml
+
 from _mcast.assumptions import MAX_SHOWN, Assumption, summarize
 from _mcast.text import count
 from _mcast.verdict.acceptance import PLACEHOLDER, Acceptance, narrowest_entries, unaccepted, used_entries
@@ -81,8 +83,6 @@ def accept_hint(assumptions: Iterable[Assumption], written: Iterable[Acceptance]
 
 def format_accept_entries(assumptions: Iterable[Assumption]) -> list[str]:
     """Return the YAML lines of an ``accept`` key, with placeholders for the reasons."""
-    import yaml  # noqa: PLC0415  most runs print no entries
-
     lines = ["accept:"]
     for entry in narrowest_entries(assumptions, PLACEHOLDER):
         text = yaml.safe_dump(entry.as_data(), default_flow_style=True, sort_keys=False, width=math.inf)

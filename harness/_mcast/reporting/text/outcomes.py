@@ -20,6 +20,7 @@ from _mcast.verdict.counterexamples import is_counterexample
 from .assumptions import accept_hint, block, counted, counterexample_lines
 from .data import as_json
 from .terminal import NOT_COMPARED, Compared, collect_notes, render, summary_line
+lazy from . import comparison
 
 
 class ListedAssumptions:
@@ -163,8 +164,6 @@ def _compared(outcome: Outcome) -> Compared:
     if other is None:
         return NOT_COMPARED
     if outcome.comparison is not None:
-        from . import comparison  # noqa: PLC0415  most runs have no comparison
-
         phrase, lines = comparison.phrase(outcome.comparison), comparison.lines(outcome.comparison)
         passes = outcome.comparison.passes
     else:
@@ -206,8 +205,6 @@ def _compared_data(outcome: Outcome, other: Outcome) -> dict[str, Any]:
 
     The comparison result is None if either run has no verdicts.
     """
-    from . import comparison  # noqa: PLC0415
-
     held = outcome.comparison
     return {"comparison": None if held is None else comparison.as_data(held), "other": data(other)}
 

@@ -12,6 +12,7 @@ from ..summary import Summary
 from .model import Condition, ConditionInterval, RunTimeline
 from .sentences import as_sentence, join_sentences
 from .summary import proven_cause
+lazy from .clusters import cluster_timelines
 
 FIND_FIX = "Correct the cause and repeat the run, or use `mcast fix` to search for a change."
 """The action for a fault whose fix is not known."""
@@ -22,8 +23,6 @@ def with_opening(story: RunTimeline, history: History) -> RunTimeline:
     """Add the membership of the clusters and the opening sentences to the timeline of a run."""
     outages: list[tuple[str, Verdict | None]] = []
     if any(tool.program == "corosync" for tool in history.plan.tools):
-        from .clusters import cluster_timelines  # noqa: PLC0415  most plans have no cluster
-
         found = list(cluster_timelines(history))
         story = replace(story, clusters=tuple(cluster for cluster, _ in found))
         predicted = (

@@ -5,6 +5,8 @@ import select
 from enum import Enum
 from types import TracebackType
 from typing import Self
+lazy import termios
+lazy import tty
 
 
 class Key(Enum):
@@ -42,9 +44,6 @@ class Keyboard:
         self._before: list[int | list[bytes | int]] = []
 
     def __enter__(self) -> Self:
-        import termios  # noqa: PLC0415  Windows lacks these modules
-        import tty  # noqa: PLC0415
-
         self._before = termios.tcgetattr(self._descriptor)
         tty.setcbreak(self._descriptor)
         return self
@@ -52,8 +51,6 @@ class Keyboard:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        import termios  # noqa: PLC0415
-
         termios.tcsetattr(self._descriptor, termios.TCSADRAIN, self._before)
 
     def keys(self, timeout_s: float) -> tuple[Key, ...]:

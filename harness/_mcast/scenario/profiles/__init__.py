@@ -6,13 +6,9 @@ usually ``rfc``. This package depends on the settings of ``SnoopingConfig``, but
 not subclass a profile. If the existing settings cannot describe a platform, add a setting.
 """
 
-from typing import TYPE_CHECKING
-
 from .kernels import renamed
 from .model import BehaviourClass, DataPlane, PlatformQuirks, Profile, Provenance, QuerierDefaults
-
-if TYPE_CHECKING:
-    from .loader import SUFFIX, is_file, load, names, read_profile
+lazy from .loader import SUFFIX, is_file, load, names, read_profile
 
 __all__ = [
     "SUFFIX",
@@ -28,14 +24,3 @@ __all__ = [
     "read_profile",
     "renamed",
 ]
-
-_LAZY_NAMES = frozenset({"SUFFIX", "is_file", "load", "names", "read_profile"})
-
-
-def __getattr__(name: str) -> object:
-    """Import the loader lazily, because a lab process uses the platform types but does not read profiles."""
-    if name not in _LAZY_NAMES:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from . import loader  # noqa: PLC0415
-
-    return getattr(loader, name)

@@ -14,6 +14,7 @@ from ..patterns import Patterned, shape_of
 from ..strict import Strict
 from .cluster_options import KnetKeys, QuorumKeys
 from .fencing import FencingSetting
+lazy from ..cluster_config.cmap import ip_version_of
 
 _STARTS = "The start times of nodes that do not start with the others."
 _COMMON_HINTS = {
@@ -250,7 +251,6 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
         """The IP version of the cluster. A group overrides ``version``, which overrides the node list."""
         if self.group is not None or self.config is None:
             return super().ip_version
-        from ..cluster_config.cmap import ip_version_of  # noqa: PLC0415
         from ..cluster_config.read import read  # noqa: PLC0415  most files embed no configuration
 
         try:

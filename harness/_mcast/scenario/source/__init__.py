@@ -9,8 +9,6 @@ re-import. In return, the project maintains its own loader and editor, and trans
 libyaml.
 """
 
-from typing import TYPE_CHECKING
-
 from .node import (
     Data,
     FilePosition,
@@ -27,9 +25,7 @@ from .node import (
 )
 from .suggestions import closest
 from .transform import APPENDED, is_edit, merge, put, substitute
-
-if TYPE_CHECKING:
-    from .reader import parse, read
+lazy from .reader import parse, read
 
 __all__ = [
     "APPENDED",
@@ -53,12 +49,3 @@ __all__ = [
     "to_data",
     "without",
 ]
-
-
-def __getattr__(name: str) -> object:
-    """Import the reader lazily, because a lab process does not read YAML."""
-    if name not in {"parse", "read"}:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from . import reader  # noqa: PLC0415
-
-    return getattr(reader, name)

@@ -1,6 +1,7 @@
 """Spelling suggestions for unknown words."""
 
 from collections.abc import Iterable
+lazy from difflib import get_close_matches
 
 
 def closest(word: str, candidates: Iterable[str], *, cutoff: float = 0.6) -> str:
@@ -11,8 +12,6 @@ def closest(word: str, candidates: Iterable[str], *, cutoff: float = 0.6) -> str
 
 def closest_match(word: str, candidates: Iterable[str], *, cutoff: float = 0.6) -> str:
     """Return the candidate closest to ``word``, or "" if none is close."""
-    from difflib import get_close_matches  # noqa: PLC0415  only needed to report a typo
-
     by_folded: dict[str, str] = {}
     for candidate in sorted(candidates):
         by_folded.setdefault(candidate.casefold().replace("_", "-"), candidate)

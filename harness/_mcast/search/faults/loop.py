@@ -11,7 +11,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from itertools import takewhile
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from _mcast.engine.batch.processes import answers_to_stream
 from _mcast.engine.common.programs import TimeStalledError
@@ -20,9 +20,7 @@ from _mcast.text import count
 from .result import MAX_SKIPS_PER_RUN, SearchResult
 from .schedule import Fault, Schedule, Trial
 from .space import FaultSpace
-
-if TYPE_CHECKING:
-    from .generation import Generator
+lazy from .generation import Generator
 
 DEFAULT_SCHEDULES = 100
 

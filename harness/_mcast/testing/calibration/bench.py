@@ -21,7 +21,7 @@ from _mcast.net.wire import ethernet, ipv4, ipv6, pim, probe
 from _mcast.net.wire.checksum import checksum, pseudo_header
 from _mcast.net.wire.membership import Address, ControlFrame, Message, Report
 
-Experiment = Generator[float, None, Result]
+type Experiment[Result] = Generator[float, None, Result]
 
 DEFAULT_NETWORK = IPv4Network("198.18.0.0/24")
 """The subnet of the source addresses, which is reserved for testing network devices (RFC 2544)."""

@@ -24,6 +24,7 @@ from _mcast_site.ingest.file_parser import InputFile
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.outputs.base.terminal_cleanup import MARKED_DASH
 from _mcast_site.ingest.rule_files import indexed_interfaces, layout_errors, loading_tool, rule_files
+lazy from _mcast.engine.netns.hosts.rule_loader import load_rule_file
 from .blame import Culprit
 from .check_result import CheckResult
 from .line_diff import BootDoubt, Unverified
@@ -39,8 +40,6 @@ def load_in_namespace(file: RuleFile) -> Sequence[LoadError]:
     """Load a rule file with the installed tool. Raises HostError or LabError."""
     if not is_linux():
         raise HostError("nft and iptables need Linux", "run the check on Linux")
-    from _mcast.engine.netns.hosts.rule_loader import load_rule_file  # noqa: PLC0415  needs Linux
-
     return load_rule_file(file)
 
 

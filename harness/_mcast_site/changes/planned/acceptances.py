@@ -11,6 +11,8 @@ from _mcast_site.model.changes import FilePatch, SiteChange, SwitchCommands
 from _mcast_site.model.names import match_device_name, match_port_name
 from ..change_check.inputs.snapshot_files import read_snapshots
 from ..change_check.losses import ConnectivityLoss
+lazy from ..change_check.gate import ChangeCheck
+lazy from ..change_check.needs_check import CheckScope, NeedOptions
 
 _REPLACED = frozenset({UNTAGGED_VLAN, "mode", "lacp"})
 """The port settings whose old value cannot stay beside the new value."""
@@ -29,9 +31,6 @@ def intended_losses(change: SiteChange, old: Path, new: Path) -> list[Connectivi
             ports[edit.device] += edit.replaced_ports
     if not hosts and not any(ports.values()):
         return []
-    from ..change_check.gate import ChangeCheck  # noqa: PLC0415  most fixes replace nothing
-    from ..change_check.needs_check import CheckScope, NeedOptions  # noqa: PLC0415
-
     try:
         before, after = read_snapshots(old, new, options=change.options)
         check = ChangeCheck(before, after, needs=NeedOptions(scope=CheckScope.STATES))

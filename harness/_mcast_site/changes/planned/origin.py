@@ -22,6 +22,10 @@ from _mcast.terminal import replace_unprintable
 from _mcast_site.model.changes import SiteChange, SwitchCommands
 from _mcast_site.model.host_settings.tools import TOOL_CHOICES
 from _mcast_site.site_options import NO_FENCING, SiteOptions
+lazy from _mcast_site.ingest.draft.hosts.uplinks import uplink_at
+lazy from _mcast_site.ingest.host_systems import guess_policy
+lazy from ..needs.cablings.search import Cablings
+lazy from .apply import load_unchanged
 
 _NAME = r'"(?:[^"\\\x00-\x1f]|\\["\\]|\\u[0-9a-f]{4})*"'
 _LINE = re.compile(rf"^# input (?P<checksum>[0-9a-f]{{8}}): (?P<name>{_NAME})\r?\n", re.MULTILINE)
@@ -72,8 +76,6 @@ def apply_to_origin(
         site = load_unchanged(recorded, options)
     except HarnessError as error:
         return [_not_applied(change, replace_unprintable(str(error))) for change in changes]
-    from _mcast_site.ingest.host_systems import guess_policy  # noqa: PLC0415
-
     guessed_policy, _ = guess_policy(site)
     site.options = replace(options, fencing=fencing or _chosen_policy(variant, guessed_policy))
     return [apply_change(change, site) for change in changes]
@@ -88,9 +90,6 @@ def has_unknown_switch(variant: LoadedVariant) -> bool:
     recorded = _recorded_inputs(text, variant.file)
     if not recorded:
         return False
-    from ..needs.cablings.search import Cablings  # noqa: PLC0415
-    from .apply import load_unchanged  # noqa: PLC0415
-
     try:
         site = load_unchanged(recorded, _recorded_options(text, variant))
         return Cablings((site, site), None, (), ()).versions.states[0].switching.has_unknown_switch
@@ -104,8 +103,6 @@ def may_run_old_corosync(variant: LoadedVariant) -> bool:
     recorded = _recorded_inputs(text, variant.file)
     if not recorded:
         return False
-    from .apply import load_unchanged  # noqa: PLC0415
-
     try:
         releases = load_unchanged(recorded, _recorded_options(text, variant)).corosync_releases
     except HarnessError:
@@ -119,9 +116,6 @@ def member_names(variant: LoadedVariant, plan: Plan) -> dict[str, str]:
     recorded = _recorded_inputs(text, variant.file)
     if not recorded:
         return {}
-    from _mcast_site.ingest.draft.hosts.uplinks import uplink_at  # noqa: PLC0415
-    from .apply import load_unchanged  # noqa: PLC0415
-
     try:
         site = load_unchanged(recorded, _recorded_options(text, variant))
     except HarnessError:

@@ -13,6 +13,7 @@ from _mcast.scenario.source.duration import text as seconds
 from _mcast.terminal import fit_terminal, wrap
 from _mcast_site.search.audit.impact import describe
 from _mcast_site.search.audit.model import AuditResult, AuditStatus, FailureTrial, Finding
+lazy from _mcast.reporting.html.templating import render_template
 
 _FORMAT_VERSION = 1
 _MAX_LISTED = 3
@@ -213,8 +214,6 @@ def _trial_data(trial: FailureTrial) -> dict[str, Any]:
 
 def format_html(report: Report) -> str:
     """Format the report as a self-contained HTML page."""
-    from _mcast.reporting.html.templating import render_template  # noqa: PLC0415  Jinja is slow to import
-
     status = report.result.status
     style = {AuditStatus.UNHEALTHY: "failed", AuditStatus.INTERRUPTED: "inconclusive"}.get(
         status, status.value

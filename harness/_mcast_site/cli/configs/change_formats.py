@@ -4,7 +4,6 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import groupby
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import Assumption, summarize
 from _mcast.errors import ExitCode
@@ -18,9 +17,8 @@ from _mcast_site.changes.change_check.listings import describe_change, location
 from _mcast_site.changes.change_check.report import NEEDS_TITLE, ChangeReport
 from _mcast_site.changes.change_check.report_sections import ReportSection
 from _mcast_site.changes.needs.delivery import Health
-
-if TYPE_CHECKING:
-    from _mcast_site.rollouts.rehearsal.result import Rehearsal
+lazy from _mcast_site.rollouts.rehearsal.result import Rehearsal
+lazy from _mcast_site.rollouts.rehearsal.runbook_text import PastedLine
 
 _NEED_ORDER = (Health.BROKEN, Health.DEGRADED, Health.UNKNOWN, None, Health.HEALTHY)
 """The order of the needs on a page, by their state after the change. None means no longer needed."""
@@ -47,8 +45,6 @@ def format_rehearsal_markdown(rehearsal: Rehearsal) -> str:
 
 def _runbook_blocks(rehearsal: Rehearsal) -> Iterator[str]:
     """Yield the text of a runbook, with each block of commands in a separate code block."""
-    from _mcast_site.rollouts.rehearsal.runbook_text import PastedLine  # noqa: PLC0415
-
     lines = rehearsal.procedure_lines(width=MAX_PROSE_WIDTH)
     for is_pasted, block in groupby(lines, key=lambda line: isinstance(line, PastedLine)):
         # Without a comment between them, two code blocks would merge.

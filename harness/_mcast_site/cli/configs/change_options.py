@@ -10,6 +10,7 @@ import click
 from _mcast.cli.shared import common
 from _mcast.errors import ArgumentError
 from _mcast.output import OutputKind, check_output, write_output
+lazy from _mcast_site.ingest.bundles import InputFileError
 from ..shared.site_options import site_options
 
 _OPTIONS = (
@@ -88,8 +89,6 @@ def warn_of_unused_acceptances(unmatched: Iterable[str], unmatched_losses: Itera
 @contextmanager
 def usage_errors() -> Iterator[None]:
     """Report unreadable input and invalid arguments as errors of the corresponding options."""
-    from _mcast_site.ingest.bundles import InputFileError  # noqa: PLC0415  slow to import
-
     try:
         yield
     except InputFileError as error:

@@ -4,7 +4,7 @@ import json
 import sys
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -19,6 +19,8 @@ from _mcast.errors import ExitCode
 from _mcast.image_sources import SYNTAX as IMAGE_SYNTAX
 from _mcast.output import JUNIT, MARKDOWN, PAGE
 from _mcast.terminal import fit_terminal
+lazy from _mcast.cli.shared import notices
+lazy from _mcast_site.changes.change_check.report import ChangeReport
 from .change_options import (
     ReportFile,
     change_options,
@@ -26,9 +28,7 @@ from .change_options import (
     usage_errors,
     warn_of_unused_acceptances,
 )
-
-if TYPE_CHECKING:
-    from _mcast_site.changes.change_check.report import ChangeReport
+lazy from . import change_formats as formats
 
 _HELP = """Check whether a configuration change makes any host lose traffic within its VLAN.
 
@@ -130,8 +130,6 @@ def command(  # noqa: PLR0913  one parameter for each option that the command it
 
     outputs = _outputs(markdown, junit, html)
     if options["lab"] or options["boot"]:
-        from _mcast.cli.shared import notices  # noqa: PLC0415  loads the backends
-
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
     if options["strict"]:
         alternatives = alternatives_limit(alternatives, strict=True)
@@ -168,8 +166,6 @@ def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
-    from . import change_formats as formats  # noqa: PLC0415  slow to import
-
     choices = (
         ("--markdown", markdown, MARKDOWN, formats.format_markdown),
         ("--junit", junit, JUNIT, formats.format_junit),

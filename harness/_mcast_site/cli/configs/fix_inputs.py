@@ -15,6 +15,7 @@ from _mcast.output import write_output
 from _mcast.scenario import source
 from _mcast.scenario.file_names import SUFFIX, SUFFIXES, find_in_folder
 from _mcast_site.site_options import FLAGS, NO_OPTIONS, SiteOptions
+lazy from .importing import import_argument_files
 
 _FOLDER_PREFIX = "mcast-fix-"
 _LABEL = "imported scenario"
@@ -32,8 +33,6 @@ def scenario_argument(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS)
             raise click.UsageError(f"{option} applies only to configuration files, not to a scenario")
         yield files[0]
         return
-    from .importing import import_argument_files  # noqa: PLC0415  Scenarios need no parsers.
-
     with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")
         write_output(path, import_argument_files(files, options))

@@ -5,7 +5,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -17,6 +17,10 @@ from _mcast.errors import ExitCode, HarnessError
 from _mcast.output import JUNIT, MARKDOWN, PAGE, check_output_folder
 from _mcast.scenario.file_names import SUFFIXES
 from _mcast.terminal import terminal_width
+lazy from _mcast.scenario.file_names import SUFFIX
+lazy from _mcast_site.api.rehearsing import rehearse
+lazy from _mcast_site.rollouts.rehearsal.page import format_page
+lazy from _mcast_site.rollouts.rehearsal.result import SCENARIO, Rehearsal
 from ..shared.site_options import site_options
 from .change_options import (
     ReportFile,
@@ -25,9 +29,7 @@ from .change_options import (
     usage_errors,
     warn_of_unused_acceptances,
 )
-
-if TYPE_CHECKING:
-    from _mcast_site.rollouts.rehearsal.result import Rehearsal
+lazy from . import change_formats as formats
 
 _HELP = """Rehearse a rollout in a replica of the site, and find an order in which the cluster stays healthy.
 
@@ -136,9 +138,6 @@ def command(
     announce("rehearse: reading the configurations")
     # These imports take most of a second, so they come after the first progress message.
     from _mcast.cli.shared import notices  # noqa: PLC0415
-    from _mcast.scenario.file_names import SUFFIX  # noqa: PLC0415
-    from _mcast_site.api.rehearsing import rehearse  # noqa: PLC0415
-    from _mcast_site.rollouts.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--write-scenario")
@@ -214,9 +213,6 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
-    from _mcast_site.rollouts.rehearsal.page import format_page  # noqa: PLC0415
-    from . import change_formats as formats  # noqa: PLC0415  slow to import
-
     choices = (
         ("--markdown", markdown, MARKDOWN, formats.format_rehearsal_markdown),
         ("--junit", junit, JUNIT, formats.format_rehearsal_junit),

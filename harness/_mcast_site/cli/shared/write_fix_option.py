@@ -1,15 +1,13 @@
 """The ``--write-fix`` option of ``mcast diagnose`` and ``mcast fix``."""
 
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from _mcast.cli.shared import common
-
-if TYPE_CHECKING:
-    from _mcast_site.changes.planned.folder import WrittenFix
-    from _mcast_site.model.changes import SiteChange
+lazy from _mcast_site.api.writing import write_fix
+lazy from _mcast_site.changes.planned.folder import UnwritableFixError, WrittenFix
+lazy from _mcast_site.model.changes import SiteChange
 
 write_fix_option = click.option(
     "--write-fix",
@@ -22,9 +20,6 @@ write_fix_option = click.option(
 
 def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | None:
     """Write a fix. Return None, after printing the reason, if there is no fix that can be written."""
-    from _mcast_site.api.writing import write_fix  # noqa: PLC0415  loads the change check
-    from _mcast_site.changes.planned.folder import UnwritableFixError  # noqa: PLC0415
-
     try:
         return write_fix(change, folder)
     except UnwritableFixError as error:

@@ -2,13 +2,12 @@
 
 import re
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .base.output_format import Block
 from .base.text import Line
-
-if TYPE_CHECKING:
-    from .base.parsed_output import ParsedOutput
+lazy from ..draft.neighbours.facts import add_neighbours, cabling_facts
+lazy from .base.parsed_output import ParsedOutput
 
 Parse = Callable[[str, str, str], Sequence[Any]]
 """A function that takes a text, its source and a platform, and returns the configurations in the text."""
@@ -33,7 +32,6 @@ def with_configurations(
     """
     # The configuration parsers import this package, so they cannot be imported at module level.
     from ..configs.pasted import add_configurations  # noqa: PLC0415
-    from ..draft.neighbours.facts import add_neighbours, cabling_facts  # noqa: PLC0415
 
     if (cabling := cabling_facts(lines, reading.source)) is not None:
         return cabling

@@ -6,7 +6,6 @@ commands of a fix change them. The archives also show the state of the interface
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.config.linux_commands import LinuxCommand
@@ -25,11 +24,12 @@ from _mcast_site.ingest.bundles.limits import InputFileError
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.hosts import WHOLE_HOST, Host, PolicyRoute, RecordedState
 from _mcast_site.model.names import match_device_name
+lazy from _mcast_site.replica.kernel_state.comparison import HostNetworkState
+lazy from _mcast_site.replica.kernel_state.hosts import Snapshots
+lazy from _mcast_site.replica.kernel_state.routing import Route
+lazy from _mcast_site.replica.kernel_state.sysctls import sysctl_steps
 from .recorded_links import with_recorded_links
-
-if TYPE_CHECKING:
-    from _mcast_site.replica.kernel_state.comparison import HostNetworkState
-    from _mcast_site.replica.kernel_state.routing import Route
+lazy from .recorded_faults import recorded_faults, wrong_gateways
 
 _PORTABLE_SYSCTLS = ("net.ipv4.", "net.ipv6.")
 """The prefixes of the settings that exist without further kernel modules."""
@@ -54,9 +54,6 @@ def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, 
     """Return the state that each archive of a site records, by the name of its host."""
     if not site.inputs.snapshots:
         return {}
-    from _mcast_site.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
-    from .recorded_faults import recorded_faults, wrong_gateways  # noqa: PLC0415
-
     recorded = {}
     observed = observed_pattern(start, site)
     for snapshot in site.inputs.snapshots:
@@ -115,8 +112,6 @@ def _recorded_state(host_state: HostNetworkState) -> RecordedState:
 
 def _sysctl_commands(host_state: HostNetworkState) -> dict[str, list[LinuxCommand]]:
     """Return the commands for a host's IP settings, by the interface that must exist before they run."""
-    from _mcast_site.replica.kernel_state.sysctls import sysctl_steps  # noqa: PLC0415  only archives need it
-
     sysctls = []
     for option in host_state.options:
         # The IPv6 MTU of an interface follows its link's MTU, which a rollout may change.

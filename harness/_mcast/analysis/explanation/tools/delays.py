@@ -2,20 +2,17 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.phrases import format_time
 from _mcast.plan.types.model import Cast
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..configured_names import with_port_names
 from ..network_state import NetworkState
 from ..reasons import sentences, with_chassis_names
 from ..routed_path import crossed_links
 from ..subject import TracedDatagram, link_effect
 from .messages import between_cluster_interfaces
-
-if TYPE_CHECKING:
-    from _mcast.plan.workloads.corosync import PlanCorosync
 
 _MIN_SHARE = 0.75
 """The share of the token timeout from which a delay counts. An idle ring also holds the token."""

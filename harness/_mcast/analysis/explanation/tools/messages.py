@@ -3,7 +3,6 @@
 from collections.abc import Container, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
-from typing import TYPE_CHECKING
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import ClusterAddress
@@ -12,20 +11,16 @@ from _mcast.analysis.observations.schedule import first_due
 from _mcast.plan.types.model import PlanStream
 from _mcast.plan.types.outages import find_interface_faults
 from _mcast.plan.workloads.probe_replies import unicast_stream_number
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..model import Explanation
 from ..steps import describe_interface_fault
 from ..subject import TracedDatagram
-
-if TYPE_CHECKING:
-    from _mcast.plan.workloads.corosync import PlanCorosync
 
 
 def cluster_of(case: TracedDatagram) -> PlanCorosync | None:
     """Return the cluster whose message is traced, or None for other traffic."""
     if not case.network.plan.tools:
         return None
-    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     for tool in case.network.plan.tools:
         if isinstance(tool, PlanCorosync) and case.stream.number in (
             tool.number,

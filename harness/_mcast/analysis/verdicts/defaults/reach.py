@@ -26,6 +26,7 @@ from _mcast.plan.types.model import (
     Subject,
 )
 from _mcast.plan.types.tools import PlanTool
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..host_load import end_time_s
 from ..paths import networks_until
 from .vendor_defaults import EXACT_RULES
@@ -140,8 +141,6 @@ def _uses_multicast(plan: Plan) -> bool:
 def _is_unicast_cluster(tool: PlanTool) -> bool:
     if tool.program != "corosync":
         return False
-    from _mcast.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
     assert isinstance(tool, PlanCorosync)
     transports = {*tool.transports, *(tool.on(node).transport for node in tool.hosts)}
     return not any(transport.needs_multicast for transport in transports)

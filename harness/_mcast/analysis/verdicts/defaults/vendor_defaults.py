@@ -29,6 +29,7 @@ from _mcast.plan.types.routing import following_interfaces, proxy_upstreams
 from _mcast.scenario.profiles import DataPlane
 from ..paths import egress_ports, networks_until, reachable_switches
 from .switch_activity import Activity, replay
+lazy from ..filters.memberships import is_filtered
 
 _SMALL_TABLE = 100
 """The number of groups from which the limits are reported. No profile has a lower limit for a switch."""
@@ -348,8 +349,6 @@ class Domain:
             ]
         if not filtered:
             return False
-        from ..filters.memberships import is_filtered  # noqa: PLC0415  most plans have no filters
-
         return any(
             is_filtered(network, host, group, queriers) for network, host in filtered for group in self.groups
         )

@@ -37,6 +37,7 @@ from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.probe_replies import all_reply_streams
 from _mcast.scenario.profiles import DataPlane
 from _mcast.verdict.counterexamples import as_counterexample
+lazy from _mcast.analysis.explanation import explain
 from ..defaults.vendor_defaults import Domain, Evaluated
 from ..pairs import Pair, select
 from .kernel_races import depends_on_bond_return, depends_on_bridge_race, may_omit_older_member
@@ -189,8 +190,6 @@ class RandomOutcomes:
         return any(self._competes_for(load, pair, evaluated) for load, pair in product(loads.values(), pairs))
 
     def _competes_for(self, load: QueueLoad, pair: Pair, evaluated: Evaluated) -> bool:
-        from _mcast.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
-
         if self._overtakes(pair.stream, load):
             return False
         from_s = max(load.from_s, evaluated.from_s, pair.stream.start_s)
@@ -232,8 +231,6 @@ class RandomOutcomes:
 
     def _is_random(self, pair: Pair, at_s: float, evaluated: Evaluated, *, is_load: bool) -> bool:
         """Return whether the delivery of the evaluated datagram before or after ``at_s`` is random."""
-        from _mcast.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
-
         number = pair.stream.sequence_at(at_s)
         for sent_s in map(pair.stream.sent_at, (number - 1, number)):
             if evaluated.from_s <= sent_s < evaluated.until_s:

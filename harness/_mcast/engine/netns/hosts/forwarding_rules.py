@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from _mcast.config.linux_commands import adds_tc_filter
 from _mcast.engine.common.guest import is_guest_kernel
@@ -19,10 +18,8 @@ from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.model import Plan
+lazy from _mcast.plan.router_rules import RouterFirewall
 from ..linux.netlink import HEADER, NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
-
-if TYPE_CHECKING:
-    from _mcast.plan.router_rules import RouterFirewall
 
 _NFTABLES_CHANGES = 7
 """NFNLGRP_NFTABLES (linux/netfilter/nfnetlink.h)."""

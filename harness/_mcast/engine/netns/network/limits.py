@@ -23,8 +23,10 @@ from _mcast.plan.types.fencing import FencingKind
 from _mcast.plan.types.implementations import Made
 from _mcast.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
 from _mcast.scenario.profiles import DataPlane, load
+lazy from _mcast.config.linux_commands import find_virtual_time_need
 from ..hosts.router import WIRE_RESPONSE_S
 from . import relay_limits, router_limits
+lazy from . import device_limits
 
 BRIDGE_QUERY_FLOOR_S = 1.0
 """The minimum query interval and startup query interval of a Linux bridge, in seconds.
@@ -129,8 +131,6 @@ def socket_buffer_refusals(plan: Plan) -> Iterator[str]:
     """Yield an error message for each command that needs the socket buffer limits of the virtual kernel."""
     if not plan.linux_hosts:
         return
-    from _mcast.config.linux_commands import find_virtual_time_need  # noqa: PLC0415  most plans have none
-
     for commands in (*(host.commands for host in plan.hosts), *(step.commands for step in plan.actions)):
         yield from filter(None, map(find_virtual_time_need, commands))
 
@@ -295,8 +295,6 @@ def _bridge_timers(owner: str, querier: QuerierConfig) -> Iterator[TimerLimit]:
 
 def _quorum_devices(plan: Plan) -> Iterator[str]:
     if plan.tools:
-        from . import device_limits  # noqa: PLC0415  loads the firewall parsers
-
         yield from device_limits.refusals(plan)
 
 

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, assert_never
+from typing import assert_never
 
 from _mcast.analysis.observations.model import Record
 from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput
@@ -39,9 +39,7 @@ from ..sandbox.supervisor import Supervisor
 from ..workloads.multicast_watch.watch import MulticastWatch
 from .live_timeline import LiveTimeline, MakeExecutor
 from .live_traffic import LiveTraffic
-
-if TYPE_CHECKING:
-    from .command_relay import CommandRelay
+lazy from .command_relay import CommandRelay
 
 _Query = StartProgram | WriteInput | TakeOutput | CopyFiles | Call | ListStates | Relay
 """The requests that have a result."""
