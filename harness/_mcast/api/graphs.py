@@ -20,7 +20,7 @@ _HOSTS = frozenset({"router", "node"})
 _Keys = dict[str, Any]
 
 
-def to_networkx(scenario: Source) -> networkx.MultiGraph[str]:
+def to_networkx(scenario: Source) -> networkx.MultiGraph:
     """Return the network of a scenario as a graph that ``from_networkx`` converts back.
 
     Entries with a ``count`` become separate devices, and network-wide settings become graph attributes.
@@ -30,7 +30,7 @@ def to_networkx(scenario: Source) -> networkx.MultiGraph[str]:
     tree = variant_of(scenario).tree.get("network")
     assert tree is not None
     network = dict(cast("_Keys", to_data(tree)))
-    graph: networkx.MultiGraph[str] = networkx.MultiGraph()
+    graph: networkx.MultiGraph = networkx.MultiGraph()
     for kind, section in _SECTIONS.items():
         for name, keys in _devices(network.pop(section, None) or {}, plan):
             attachments = list(_attachments(name, keys, plan)) if kind in _HOSTS else []
@@ -120,7 +120,7 @@ def _resolve(keys: _Keys, host: PlanHost) -> str:
     return _device(host.switch)
 
 
-def from_networkx(graph: networkx.Graph[Any]) -> dict[str, Any]:
+def from_networkx(graph: networkx.Graph) -> dict[str, Any]:
     """Return the ``network`` section of a scenario for a graph.
 
     The attribute ``kind`` of each graph node is "switch", "bridge", "router" or "node". A host with several
