@@ -4,7 +4,7 @@ The names in ``__all__`` are the public API. They are imported on first use, bec
 lab process imports this package.
 """
 
-__version__ = "0.14.0"
+__version__ = "0.15.0"
 
 _EXPORTED_FROM = {
     "_mcast.analysis.explanation.model": ("Explanation",),
