@@ -73,8 +73,11 @@ def _try_variations(
 
 def _try_seeds(predicted: Outcome) -> Iterator[Assumption]:
     plan, events = predicted.plan, 0
+    # The delay of a postponed report has a long tail, which a few seeds would miss.
+    has_long_tail = any(item.parameter("cause") == "postponed-report" for item in predicted.assumptions)
+    max_events = 10 * _MAX_EVENTS if has_long_tail else _MAX_EVENTS
     for count, seed in enumerate(range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS)):
-        if events > _MAX_EVENTS and count >= _MIN_SEEDS:
+        if events > max_events and count >= _MIN_SEEDS:
             return
         prediction = predict_or_interrupt(replace(plan, seed=seed))
         events += prediction.events

@@ -488,7 +488,7 @@ class MembershipHost:
     def _schedule_records(self, query: membership.Query, due_s: float) -> None:
         """Schedule the response to a query according to the five rules of RFC 9776 section 5.2."""
         general_s = self._timers.at(self._general)
-        if general_s is not None and general_s <= due_s:
+        if general_s is not None and general_s <= due_s and not self._config.postpones_reports:
             return
         if query.group is None:
             self._timers.set(self._general, due_s)

@@ -126,6 +126,14 @@ class HostConfig:
         )
 
     @property
+    def postpones_reports(self) -> bool:
+        """Whether the host ignores a pending response to a general query when it schedules another response.
+
+        Each general query then restarts the delay, contrary to RFC 9777 section 6.2 (mld_gq_start_work).
+        """
+        return self.linux and self.dialect is Dialect.MLD
+
+    @property
     def newest_version(self) -> int:
         """The newest protocol version that the host supports."""
         return self.dialect.records_version if self.version is None else self.version

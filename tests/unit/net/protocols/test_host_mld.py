@@ -148,6 +148,25 @@ def test_linux_forced_to_mldv2_ignores_mldv1_queries(linux, answers):
     assert len(bench.wait(20)) == answers
 
 
+@pytest.mark.parametrize(("linux", "answers"), [(True, 0), (False, 1)])
+def test_general_query_restarts_response_delay_of_linux(linux, answers):
+    bench = Bench(linux=linux, robustness=1)
+    bench.join()
+    bench.hear(Query(version=2, max_response_s=0.1))
+    bench.hear(Query(version=2, max_response_s=30.0))
+    assert len(bench.wait(0.1)) == answers
+    assert len(bench.wait(30)) == 1 - answers
+
+
+def test_linux_answers_group_query_although_general_response_is_postponed():
+    bench = Bench(linux=True, robustness=1)
+    bench.join()
+    bench.hear(Query(version=2, max_response_s=0.001))
+    bench.hear(Query(version=2, group=GROUP, max_response_s=0.1))
+    bench.hear(Query(version=2, max_response_s=30.0))
+    assert len(bench.wait(0.1)) == 1
+
+
 @pytest.mark.parametrize(
     ("own", "said", "reports"), [(2, (5,), 5), (2, (1,), 2), (1, (1,), 1), (3, (5, 0), 5), (3, (2,), 2)]
 )

@@ -63,6 +63,8 @@ _REASONS = {
     "lost-reports": "a link drops queries or reports at random",
     "response-time": "hosts send reports after a random delay, which can move a change of the snooping "
     "tables across a time in the expectation",
+    "postponed-report": "each MLDv2 general query restarts the random delay of a Linux host, so frequent "
+    "queries can postpone its report beyond the max response time",
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
     "response decides whether a membership expires",
     "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
@@ -337,7 +339,8 @@ class RandomOutcomes:
         checked_rounds = set()
         for response in responses:
             update = response.update
-            latest_s = response.latest_s or response.earliest_s + delay_s
+            postponement_s = response.postponement_s(delay_s)
+            latest_s = response.latest_s or response.earliest_s + postponement_s + delay_s
             if update.at_s > latest_s or response.earliest_s > evaluated.until_s:
                 continue
             is_router = update.switch in domain.following_routers
@@ -346,7 +349,7 @@ class RandomOutcomes:
             if any(
                 response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated, update)
             ):
-                yield "response-time"
+                yield "postponed-report" if postponement_s > delay_s else "response-time"
             if is_router:
                 continue
             if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):

@@ -21,6 +21,7 @@ _REPETITION_S = {
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
+_NEGLIGIBLE_PROBABILITY = 0.01
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -33,24 +34,37 @@ class DelayedUpdate:
     update: TableUpdate
     earliest_s: float
     latest_s: float | None = None
+    restarts_s: tuple[float, ...] = ()
+    """The times of the later general queries, if each of them restarts the delay of a pending report."""
+
+    def postponement_s(self, response_s: float) -> float:
+        """Return the time by which queries within the max response time can plausibly delay the change."""
+        query_s, probability = self.earliest_s, 1.0
+        for next_s in self.restarts_s:
+            probability *= 1 - (next_s - query_s) / response_s
+            if probability < _NEGLIGIBLE_PROBABILITY:
+                break
+            query_s = next_s
+        return query_s - self.earliest_s
 
 
 def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
     """Yield the member entries that appear after a query, or that expire after a delayed report."""
     steps_s = {action.at_s for action in history.plan.actions}
     intervals_s = _membership_intervals_s(history, device, dialect)
-    queries_s: list[float] = []
+    events = history.switches.until(device, math.inf)
+    queries_s = tuple(event.at_s for event in events if _is_general_query(event, dialect))
+    is_mldv2 = False
     reports: dict[tuple[str, str], Igmp] = {}
     joins: dict[tuple[str, str], Igmp] = {}
-    for event in history.switches.until(device, math.inf):
+    for event in events:
         if not isinstance(event, Igmp | TableUpdate) or event.protocol != dialect.value:
             continue
         entry = (event.port, event.group)
         if isinstance(event, Igmp):
-            if event.what == "query" and not event.group:
-                queries_s.append(event.at_s)
-            elif (dialect, event.what) in _REPETITION_S:
+            if (dialect, event.what) in _REPETITION_S:
                 reports[entry] = event
+                is_mldv2 = (dialect, event.what) == (Dialect.MLD, "report v2")
             continue
         is_scheduled = event.at_s <= 0 or event.at_s in steps_s
         if event.cause.kind is CauseKind.MEMBER_AGED:
@@ -62,15 +76,26 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
                     latest_s = earliest_s + _REPETITION_S[dialect, join.what]
                     yield DelayedUpdate(update=event, earliest_s=earliest_s, latest_s=latest_s)
         elif event.cause.kind is CauseKind.REPORT and not is_scheduled:
-            yield from _after_query(event, queries_s, 0.0)
+            yield from _after_query(event, queries_s, 0.0, restarts=is_mldv2)
         elif event.cause.kind is CauseKind.REPORT and entry in reports:
             joins[entry] = reports[entry]
 
 
-def _after_query(update: TableUpdate, queries_s: list[float], age_s: float) -> Iterator[DelayedUpdate]:
+def _is_general_query(event: object, dialect: Dialect) -> bool:
+    return isinstance(event, Igmp) and (event.protocol, event.what, event.group) == (
+        dialect.value,
+        "query",
+        "",
+    )
+
+
+def _after_query(
+    update: TableUpdate, queries_s: tuple[float, ...], age_s: float, *, restarts: bool = False
+) -> Iterator[DelayedUpdate]:
     """Relate an update to the last query before its report, which arrived ``age_s`` earlier."""
     if count := bisect_right(queries_s, update.at_s - age_s):
-        yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + age_s)
+        restarts_s = queries_s[count:] if restarts else ()
+        yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + age_s, restarts_s=restarts_s)
 
 
 def _membership_intervals_s(history: History, device: str, dialect: Dialect) -> list[float]:
