@@ -85,7 +85,8 @@ def shrink_buffers(pid: str, port: str) -> None:
 
     That sysctl applies to the whole machine, so a lab must not change it.
     """
-    libc, process, pidfd_getfd = ctypes.CDLL(None), os.pidfd_open(int(pid)), 438
+    libc, pidfd_open, pidfd_getfd = ctypes.CDLL(None), 434, 438
+    process = libc.syscall(pidfd_open, int(pid), 0)
     for name in os.listdir(f"/proc/{pid}/fd"):  # noqa: PTH208
         try:
             copy = socket.socket(fileno=libc.syscall(pidfd_getfd, process, int(name), 0))

@@ -20,6 +20,7 @@ OUTPUT = Path("/run/output")
 TOOLS = Path("/run/tools")
 """A link to the unpacked packages."""
 MS_BIND = 0x1000
+_MFD_CLOEXEC, _SYS_PIDFD_OPEN = 1, 434  # some builds of Python lack these calls
 ENVIRONMENT = {
     "PATH": "/usr/sbin:/usr/bin",
     "HOME": "/root",
@@ -67,15 +68,15 @@ def run(command: Sequence[str | Path], text: str = "", timeout_s: float = 600) -
     """Run a command with ``text`` as its input. A command that times out has the status 124."""
     # Daemons that the command starts would keep a pipe open.
     with (
-        os.fdopen(os.memfd_create("input"), "w+") as source,
-        os.fdopen(os.memfd_create("output"), "w+b") as output,
+        os.fdopen(libc.memfd_create(b"input", _MFD_CLOEXEC), "w+") as source,
+        os.fdopen(libc.memfd_create(b"output", _MFD_CLOEXEC), "w+b") as output,
     ):
         source.write(text)
         source.seek(0)
         process = subprocess.Popen(
             command, stdin=source, stdout=output, stderr=output, env=ENVIRONMENT, start_new_session=True
         )
-        handle = os.pidfd_open(process.pid)
+        handle = libc.syscall(_SYS_PIDFD_OPEN, process.pid, 0)
         has_ended = select.select([handle], [], [], timeout_s)[0]
         os.close(handle)
         if not has_ended:

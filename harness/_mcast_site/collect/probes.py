@@ -23,14 +23,17 @@ Meet = Callable[[str | None], list[str]]
 
 _MAX_INTERFACES = 8
 _START_TOOLS = """\
-import base64, os, sys
-with open(os.memfd_create("mcast-tools"), "wb", closefd=False) as file:
+import base64, ctypes, sys
+with open(ctypes.CDLL(None).memfd_create(b"mcast-tools", 0), "wb", closefd=False) as file:
     file.write(base64.b64decode(sys.stdin.read()))
     sys.path.insert(0, "/proc/self/fd/%d" % file.fileno())
 from _mcast_site.probes.__main__ import main
 sys.exit(main())
 """
-"""Runs the tools file from memory, so that nothing is written to the node's disk."""
+"""Runs the tools file from memory, so that nothing is written to the node's disk.
+
+Some builds of Python lack ``os.memfd_create``.
+"""
 _OLD_PYTHON = "this probe needs Python 3.11 or newer on the node"
 
 

@@ -20,6 +20,9 @@ from types import ModuleType
 
 import pytest
 
+lazy from _mcast.engine.child_process import fork
+lazy from _mcast.net.sockets.system_calls import pidfd_open
+
 PACKAGE = "_mcast"
 MODULES = (
     "analysis.verdicts.assumptions",
@@ -57,7 +60,7 @@ def accept_clients(listener: socket.socket) -> socket.socket:
     signal.signal(signal.SIGCHLD, reap_children)
     while sys.stdin not in select.select([listener, sys.stdin], [], [])[0]:
         connection, _ = listener.accept()
-        if os.fork() == 0:
+        if fork() == 0:
             signal.signal(signal.SIGCHLD, signal.SIG_DFL)
             listener.close()
             return connection
@@ -67,7 +70,7 @@ def accept_clients(listener: socket.socket) -> socket.socket:
 
 def supervise(program: int, connection: socket.socket) -> None:
     """Report the program's exit status to the client, or kill the program if the client ends first."""
-    if connection in select.select([connection, os.pidfd_open(program)], [], [])[0]:
+    if connection in select.select([connection, pidfd_open(program)], [], [])[0]:
         os.kill(program, signal.SIGKILL)
         os.waitpid(program, 0)
         return
@@ -120,7 +123,7 @@ def main() -> None:
         _, streams, _, _ = socket.recv_fds(connection, 1, 3)
         with connection.makefile("rb") as request:
             arguments, folder, environment = marshal.load(request)
-        if program := os.fork():
+        if program := fork():
             for stream in streams:
                 os.close(stream)
             supervise(program, connection)

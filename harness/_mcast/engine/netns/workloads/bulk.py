@@ -23,6 +23,7 @@ from .traffic import Enter
 _TCP_HEADERS, _TCP_TIMESTAMPS, _UDP_HEADERS = 40, 12, 28
 _SEGMENTS_PER_WRITE = 2
 _UNSENT_BYTES = 16384
+_TCP_NOTSENT_LOWAT = 25  # linux/tcp.h; some builds of Python lack the constant
 _MAX_CATCH_UP = 4
 """The number of overdue writes that a flow makes up for. A longer burst could overflow a queue."""
 _READ_EVERY_S = 0.04
@@ -117,7 +118,7 @@ class BulkFlow:
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, max(88, self._packet - _TCP_HEADERS))
-            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, _UNSENT_BYTES)
+            sock.setsockopt(socket.IPPROTO_TCP, _TCP_NOTSENT_LOWAT, _UNSENT_BYTES)
             try:  # The host's default may be BBR, which keeps queues short.
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, b"cubic")
             except OSError:
