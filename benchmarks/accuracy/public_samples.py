@@ -25,7 +25,7 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
-from _mcast_site.facts import Fact
+from _mcast_site.facts.observation import Fact
 from _mcast_site.ingest.outputs.base.parsed_output import ParsedOutput
 from _mcast_site.ingest.outputs.read import read
 from benchmarks.accuracy.sample_corpora import PROMPTS, SYSLOG, Sample, load_samples

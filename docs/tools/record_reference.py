@@ -10,8 +10,8 @@ from _mcast.analysis.observations.record import KINDS
 from _mcast.net.protocols.causes import TableChangeCause
 from _mcast.plan.types.fencing import ResetCause
 from _mcast.plan.types.live_ports import PortStatus
-from _mcast_site.facts import DescribedFact
 from _mcast_site.facts.experiments import ResetSetting
+from _mcast_site.facts.observation import DescribedFact
 from .generated import as_markdown, attribute_docstrings, table
 
 JSON_TYPES: dict[Any, str] = {

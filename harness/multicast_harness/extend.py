@@ -7,7 +7,7 @@ from _mcast.analysis.observations.model import Arrived, Membership, Sent
 from _mcast.analysis.observations.schedule import first_due
 from _mcast.engine.common.base import Backend
 from _mcast.engine.runner.backends import register
-from _mcast_site.facts import Family, QuerierSeen
+from _mcast_site.facts.snooping import Family, QuerierSeen
 from _mcast_site.ingest.configs.base.line_coverage import LineCoverage
 from _mcast_site.ingest.configs.base.platform import Platform
 from _mcast_site.ingest.configs.syntax.blocks import statements

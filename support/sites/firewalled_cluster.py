@@ -1,7 +1,7 @@
 """The pasted output of a cluster whose nodes have firewalls."""
 
 from _mcast_site.diagnosis.diagnose import diagnose
-from _mcast_site.facts import ClusterLink
+from _mcast_site.facts.cluster import ClusterLink
 from _mcast_site.ingest.outputs.read import read
 
 PORT, QDEVICE = "host-firewall-cluster-port", "host-firewall-qdevice"

@@ -22,11 +22,12 @@ from ..diagnosis.review.limits import covers_recent_period
 from ..diagnosis.review.settled import is_recorded_as_working
 from ..diagnosis.review.summary import review
 from ..diagnosis.topics.hosts.host_paths import ClusterStatus
-from ..facts import ClusterLink, ClusterSeen, Fact, Place
+from ..facts.cluster import ClusterLink, ClusterSeen
 from ..facts.gaps import Gap, GapKind
 from ..facts.hosts import CorosyncUnreachable, ServiceState
 from ..facts.logs import NodeLog
 from ..facts.names import join_names
+from ..facts.observation import Fact, Place
 from ..health.observation import observe
 from ..ingest.bundles import STDIN, Inputs, MemberKind, Unread
 from ..ingest.material import LineKey, Material

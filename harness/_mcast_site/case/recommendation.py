@@ -12,8 +12,8 @@ from ..diagnosis.topics.firewall.flows import HostFlow, filtered_flows
 from ..diagnosis.topics.hosts.identities import STATIC_STATES, find_mac_owner
 from ..diagnosis.topics.ports.status_findings import failed_ports
 from ..emit.port_recovery import enable_commands, recovery_commands
-from ..facts import HostFilter
 from ..facts.disable_reasons import DISABLE_REASONS
+from ..facts.host_filters import HostFilter
 from ..facts.hosts import Interface, KeyFingerprint, Neighbour
 from ..facts.names import join_names
 from ..facts.switch_state import PortState

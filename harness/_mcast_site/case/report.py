@@ -15,11 +15,13 @@ from ..diagnosis.incidents.coinciding import find_coinciding_lines
 from ..diagnosis.incidents.tracker import HOST_RESET
 from ..diagnosis.incidents.types import Timeline
 from ..diagnosis.review.health import is_undisturbed
-from ..facts import ClusterLink, ClusterSeen, Fact, Place, Snooping
+from ..facts.cluster import ClusterLink, ClusterSeen
 from ..facts.event_kinds import FENCING_EVENTS
 from ..facts.experiments import ResetSetting
 from ..facts.log_context import Severity
 from ..facts.logs import classify_event, describe_event
+from ..facts.observation import Fact, Place
+from ..facts.snooping import Snooping
 from ..health.symptom import Symptom
 from ..ingest.material import LineKey, Material
 from .presentation.content import (

@@ -12,13 +12,13 @@ from ..diagnosis.ranking import cited_facts, is_strong
 from ..diagnosis.topics.firewall.cited_rules import describe_unreachable_rules
 from ..diagnosis.topics.pacemaker.resource_findings import states_reason
 from ..diagnosis.topics.simulation import ModelFinding
-from ..facts import ClusterLink, ClusterSeen, Snooping, TotemLogged
+from ..facts.cluster import ClusterLink, ClusterSeen, TotemLogged
 from ..facts.event_kinds import FENCING_EVENTS
 from ..facts.hosts import KnetLink
 from ..facts.log_context import Severity
 from ..facts.logs import LogEvent
 from ..facts.names import join_names
-from ..facts.snooping import FailedQuerierHook
+from ..facts.snooping import FailedQuerierHook, Snooping
 from ..health.symptom import Symptom
 from .missing_input.evidence_nodes import probed_owners
 from .presentation.content import CaseFix, CoincidingEvent

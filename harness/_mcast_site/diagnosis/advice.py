@@ -6,10 +6,11 @@ import re
 from collections.abc import Callable, Collection
 from dataclasses import replace
 
-from ..facts import ClusterLink, ClusterSeen, Fact
+from ..facts.cluster import ClusterLink, ClusterSeen
 from ..facts.firewall import FirewallRules
 from ..facts.hosts import Interface, KnetLink, Neighbour, QuorumDevice
 from ..facts.logs import NodeLog
+from ..facts.observation import Fact
 from ..facts.traffic import RunningDaemons
 from .cause_types import Cause, Level, Provided
 from .fact_index import FactIndex

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass
 
-from ..facts import Fact
+from ..facts.observation import Fact
 from .cause_types import Cause, Level
 from .fact_index import FactIndex
 from .rule_types import Weight

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import astuple, dataclass
 from enum import Enum, IntEnum, auto
 
-from ..facts import Fact
+from ..facts.observation import Fact
 
 
 class Level(IntEnum):

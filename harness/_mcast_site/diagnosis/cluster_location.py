@@ -11,9 +11,13 @@ import re
 from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
 
-from ..facts import ClusterSeen, Fact, HostAddress, InterfaceMtu, ProbeFigures, Snooping, TotemSettings
 from ..facts.canonical import parse_ip_address
+from ..facts.cluster import ClusterSeen, TotemSettings
+from ..facts.host_multicast import HostAddress, InterfaceMtu
 from ..facts.hosts import Interface
+from ..facts.observation import Fact
+from ..facts.patterns import ProbeFigures
+from ..facts.snooping import Snooping
 
 Address = IPv4Address | IPv6Address
 Network = IPv4Network | IPv6Network

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 
 from _mcast.secrets import redact
-from ..facts import ClusterSeen, TotemSettings
+from ..facts.cluster import ClusterSeen, TotemSettings
 from ..facts.ports import switch_tables
 from ..facts.traffic import LldpNeighbour
 from ..model.cabling import Cabling, Candidate, most_certain

@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from ..facts import Fact, NothingHeard, PeerSilent, ProbeFigures
 from ..facts.names import join_names
-from ..facts.patterns import LossShape
+from ..facts.observation import Fact
+from ..facts.patterns import LossShape, ProbeFigures
+from ..facts.probes import NothingHeard, PeerSilent
 from .cause_types import Cause
 from .diagnose import certainty, diagnose, first_finding
 from .fact_index import FactIndex, ProbePair

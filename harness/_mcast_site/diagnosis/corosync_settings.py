@@ -8,9 +8,9 @@ from collections.abc import Iterable, Mapping
 from _mcast.config.cluster import MAX_LINKS
 from _mcast.config.corosync_keys import NETWORK_SECTIONS, Key, Trait, find_key, split_key
 from _mcast.net.protocols.totem.group import group_of
-from ..facts import Place
 from ..facts.canonical import canonical_address
 from ..facts.hosts import CorosyncSettings
+from ..facts.observation import Place
 from ..facts.traffic import COROSYNC_PORT
 
 NOT_SET = "not set"

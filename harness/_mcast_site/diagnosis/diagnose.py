@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from ..facts import Fact, HostFilter, ProbeFigures
 from ..facts.gaps import Gap, GapKind
+from ..facts.host_filters import HostFilter
 from ..facts.names import MAX_NAMES, join_names
+from ..facts.observation import Fact
+from ..facts.patterns import ProbeFigures
 from .advice import with_fitting_remedy, with_missing_commands
 from .assessment import Assessment, assess
 from .cause_types import Cause, CauseEvidence

@@ -12,27 +12,14 @@ from functools import cached_property
 from typing import TypeVar, cast
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from ..facts import (
-    ClusterLink,
-    ClusterSeen,
-    Fact,
-    Family,
-    HostAddress,
-    HostFilter,
-    Members,
-    NoQuerier,
-    NothingHeard,
-    PeerSilent,
-    ProbeFigures,
-    QuerierSeen,
-    Snooping,
-    Totem,
-    TotemLogged,
-    TotemSettings,
-)
 from ..facts.canonical import parse_ip_address, with_canonical_addresses
+from ..facts.cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
+from ..facts.event_kinds import EventKind
+from ..facts.host_filters import HostFilter
+from ..facts.host_multicast import HostAddress
 from ..facts.log_context import LogContext
-from ..facts.logs import EventKind, NodeLog, summarise_totem
+from ..facts.logs import NodeLog, summarise_totem
+from ..facts.observation import Fact
 from ..facts.patterns import (
     DOMINANT_LOSS_RATIO,
     EXPIRY_RANGE_S,
@@ -41,8 +28,11 @@ from ..facts.patterns import (
     NEGLIGIBLE_LOSS,
     LossPattern,
     LossShape,
+    ProbeFigures,
     classify_loss,
 )
+from ..facts.probes import NothingHeard, PeerSilent
+from ..facts.snooping import Family, Members, NoQuerier, QuerierSeen, Snooping
 from .cluster_location import cluster_host_addresses, cluster_vlans, network_of
 from .incidents.current_state import lacks_nodes, latest_status
 from .incidents.inputs import find_timeline

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import TypedDict, Unpack
 
 from _mcast.text import describe_paths
-from ..facts import Fact
 from ..facts.names import join_names
+from ..facts.observation import Fact
 from .cause_types import FaultSite
 from .fact_index import ProbePair
 

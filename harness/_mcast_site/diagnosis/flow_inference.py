@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ..facts import Fact, HostAddress, TunnelGroup
 from ..facts.canonical import canonical_address, is_loopback, parse_ip_address
 from ..facts.firewall import DropLogged
 from ..facts.flows import FlowSpecified, MembershipList, MulticastRoute
-from ..facts.host_multicast import GroupCaptured
+from ..facts.host_multicast import GroupCaptured, HostAddress, TunnelGroup
 from ..facts.hosts import UdpSocket
+from ..facts.observation import Fact
 from ..facts.traffic import VrrpInUse
 from ..model.flows import Flow, FlowOrigin
 

@@ -7,7 +7,7 @@ from dataclasses import asdict, fields, is_dataclass
 from datetime import datetime
 from enum import Enum
 
-from ..facts import Fact, Place
+from ..facts.observation import Fact, Place
 from .cause_types import Cause, CauseEvidence
 
 

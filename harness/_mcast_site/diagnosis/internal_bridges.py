@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..facts import Fact, Snooping
 from ..facts.hosts import Interface
+from ..facts.observation import Fact
+from ..facts.snooping import Snooping
 from .cluster_location import cluster_host_addresses
 
 

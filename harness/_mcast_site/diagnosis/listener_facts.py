@@ -11,8 +11,9 @@ from collections.abc import Iterator
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.listening.queriers import QUERY_INTERVAL_S
 from _mcast.net.protocols.listening.summary import ListenerSummary, NetworkSummary
-from ..facts import Fact, Family, GroupFlooded, NoQuerier, QuerierSeen
-from ..facts.host_multicast import GroupCaptured
+from ..facts.host_multicast import GroupCaptured, GroupFlooded
+from ..facts.observation import Fact
+from ..facts.snooping import Family, NoQuerier, QuerierSeen
 
 _FAMILIES = {Dialect.IGMP: Family.IGMP, Dialect.MLD: Family.MLD}
 

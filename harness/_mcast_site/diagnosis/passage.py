@@ -11,10 +11,11 @@ from dataclasses import dataclass, replace
 
 from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.outcomes import Extent
-from ..facts import Fact, HostAddress, KernelSetting
 from ..facts.firewall import FirewallRules
 from ..facts.flows import MembershipList, MulticastRoute
+from ..facts.host_multicast import HostAddress, KernelSetting
 from ..facts.hosts import RouteTable
+from ..facts.observation import Fact
 from ..model.flows import Flow, FlowOrigin
 from .fact_index import FactIndex
 from .graded_findings import Graded

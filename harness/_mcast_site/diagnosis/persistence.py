@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from ..facts import ClusterSeen, Fact
-from ..facts.logs import EventKind, LogEvent
+from ..facts.cluster import ClusterSeen
+from ..facts.event_kinds import EventKind
+from ..facts.logs import LogEvent
+from ..facts.observation import Fact
 from ..facts.text import format_duration
 from .advice import absent_node_remedy
 from .fact_index import FactIndex

@@ -7,8 +7,9 @@ import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from ..facts import ClusterLink, GroupArrived, GroupJoined, HostAddress
+from ..facts.cluster import ClusterLink
 from ..facts.event_kinds import VRRP_EVENTS
+from ..facts.host_multicast import GroupArrived, GroupJoined, HostAddress
 from ..facts.hosts import Interface
 from ..facts.logs import LogEvent, NodeLog, VrrpMasters
 from ..facts.traffic import VrrpInUse

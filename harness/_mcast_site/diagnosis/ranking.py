@@ -11,9 +11,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import product
 
-from ..facts import Fact, TotemLogged
+from ..facts.cluster import TotemLogged
+from ..facts.event_kinds import EventKind
 from ..facts.hosts import CorosyncSettings
-from ..facts.logs import EventKind, LogEvent
+from ..facts.logs import LogEvent
+from ..facts.observation import Fact
 from .cause_types import Cause, FaultSite, Level
 from .fact_index import FactIndex
 from .incidents.switch_clock import NEAR_S

@@ -9,25 +9,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
-from ..facts import (
-    ClusterLink,
-    Fact,
-    Filtered,
-    GroupJoined,
-    HostFilter,
-    NoQuerier,
-    Pinged,
-    ReversePathDrops,
-    RouterPorts,
-    Snooping,
-    Totem,
-    TotemLogged,
-)
+from ..facts.cluster import ClusterLink, Totem, TotemLogged
 from ..facts.event_kinds import EventKind
 from ..facts.firewall import FirewallRules
+from ..facts.host_filters import Filtered, HostFilter
+from ..facts.host_multicast import GroupJoined, ReversePathDrops
 from ..facts.hosts import KnetLink, UdpCounters, UdpSocket
 from ..facts.logs import LogEvent, NodeLog
 from ..facts.names import join_names
+from ..facts.observation import Fact
+from ..facts.probes import Pinged
+from ..facts.snooping import NoQuerier, RouterPorts, Snooping
 from ..facts.traffic import UnicastCaptured
 from .cause_types import FaultSite
 from .fact_index import FactIndex

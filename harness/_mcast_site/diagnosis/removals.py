@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from ..facts import ClusterSeen, Fact
+from ..facts.cluster import ClusterSeen
 from ..facts.hosts import CorosyncSettings, QuorumDevice
+from ..facts.observation import Fact
 
 
 class NodeLists:

@@ -14,12 +14,13 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import takewhile
 
-from ..facts import Snooping, TotemSettings
+from ..facts.cluster import TotemSettings
+from ..facts.event_kinds import EventKind
 from ..facts.gaps import Gap, GapKind
 from ..facts.hosts import Bond, ConfiguredInterface, KnetLink, TotemCounters
-from ..facts.logs import EventKind, NodeLog
+from ..facts.logs import NodeLog
 from ..facts.patterns import EXPIRY_RANGE_S
-from ..facts.snooping import NoQuerier, QuerierSeen, RouterPorts
+from ..facts.snooping import NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..facts.switch_state import LastConfigured, SwitchClock
 from ..facts.text import format_duration
 from ..facts.traffic import RunningDaemons

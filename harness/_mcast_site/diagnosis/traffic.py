@@ -10,22 +10,12 @@ from ipaddress import ip_interface
 from itertools import islice
 from typing import TypeVar
 
-from ..facts import (
-    ClusterLink,
-    ClusterSeen,
-    Fact,
-    GroupArrived,
-    GroupJoined,
-    GroupReported,
-    HostAddress,
-    NothingHeard,
-    PeerSilent,
-    ProbeFigures,
-    TotemLogged,
-    TotemSettings,
-    TunnelGroup,
-)
 from ..facts.canonical import canonical_address, parse_ip_address
+from ..facts.cluster import ClusterLink, ClusterSeen, TotemLogged, TotemSettings
+from ..facts.host_multicast import GroupArrived, GroupJoined, GroupReported, HostAddress, TunnelGroup
+from ..facts.observation import Fact
+from ..facts.patterns import ProbeFigures
+from ..facts.probes import NothingHeard, PeerSilent
 from ..facts.traffic import (
     COROSYNC_PORT,
     QNETD_PORT,

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from ..model.firewall import ListedRule, Listing
-from . import DescribedFact
 from .canonical import parse_ip_address
+from .observation import DescribedFact
 
 FRONT_ENDS = ("firewalld", "ufw")
 DISCOVERY_PORTS = {427: "SLP", 1900: "SSDP", 3702: "WS-Discovery", 5353: "mDNS", 5355: "LLMNR"}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from . import Place
+from .observation import Place
 
 
 class GapKind(Enum):

@@ -11,7 +11,7 @@ from enum import Enum, auto
 from typing import ClassVar
 
 from ..model.hosts import HostInterface
-from . import DescribedFact
+from .observation import DescribedFact
 
 CAPACITY_SETTINGS = ("rmem_default", "rmem_max", "nf_conntrack_count", "nf_conntrack_max")
 """The kernel settings that show whether a buffer or table can be too small."""

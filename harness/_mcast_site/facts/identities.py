@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import ClassVar
 
-from . import DescribedFact
 from .hosts import Interface
+from .observation import DescribedFact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,20 +6,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
-from . import DescribedFact, Totem, TotemLogged
+from .cluster import Totem, TotemLogged
 from .event_kinds import EventKind, LineOrder
+from .observation import DescribedFact
 from .procedures import ProcedureStep
 from .text import name_node, name_nodes
-
-__all__ = [
-    "EventKind",
-    "LogEvent",
-    "NodeLog",
-    "SuspendedCorosync",
-    "VrrpMasters",
-    "VrrpSoleSender",
-    "summarise_totem",
-]
 
 _TOTEM = {
     EventKind.RETRANSMIT: Totem.RETRANSMITS,

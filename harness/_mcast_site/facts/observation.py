@@ -55,3 +55,6 @@ class DescribedFact:
     def is_symptom(self) -> bool:
         """Whether the fact shows that the cluster's traffic was affected."""
         return False
+
+
+Fact = DescribedFact

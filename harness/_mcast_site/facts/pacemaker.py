@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
-from . import DescribedFact
 from .names import join_names
+from .observation import DescribedFact
 
 PACEMAKER_DAEMONS = (
     "pacemakerd",

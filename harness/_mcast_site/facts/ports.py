@@ -7,7 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
 from ..model.devices import Device, Port
-from . import DescribedFact, DescribedPort, DescribedPorts, Fact, Place
+from .observation import DescribedFact, Fact, Place
+from .port_settings import DescribedPort, DescribedPorts
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

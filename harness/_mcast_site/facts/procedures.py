@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from math import inf
 
-from . import DescribedFact
+from .observation import DescribedFact
 from .text import format_duration
 
 COROSYNC_GROUP = "corosync"

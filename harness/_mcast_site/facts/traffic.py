@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from . import DescribedFact, Family, Place
+from .observation import DescribedFact, Place
+from .snooping import Family
 
 COROSYNC_PORT = 5405
 QNETD_PORT = 5403

@@ -21,7 +21,7 @@ from ..diagnosis.topics.hosts.host_paths import stopped_hosts
 from ..diagnosis.topics.hosts.link_directions import link_directions
 from ..diagnosis.topics.hosts.quality_findings import damaged_frames
 from ..diagnosis.topics.multicast.delivery_findings import uptime_at_loss_s
-from ..facts import ClusterLink, ClusterSeen
+from ..facts.cluster import ClusterLink, ClusterSeen
 from ..facts.event_kinds import EventKind
 from ..facts.hosts import QuorumDevice
 from ..facts.patterns import NEGLIGIBLE_LOSS

@@ -18,8 +18,8 @@ from _mcast.scenario.source.reader import MAX_DEPTH
 from _mcast.secrets import redact
 lazy from _mcast.net.protocols.listening.listener import Listener
 lazy from _mcast.net.wire import pcap
-from ..facts import Place
 from ..facts.gaps import Gap, GapKind
+from ..facts.observation import Place
 from ..model.devices import Device
 from .bundles import STDIN, InputFileError, Member, MemberKind
 from .bundles.file_sets import NetworkFiles

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from ..diagnosis.topics.hosts.host_state import HostFacts
-from ..facts import Fact
 from ..facts.hosts import BridgeVlans, Interface
+from ..facts.observation import Fact
 from .bundles import InputFileError, Inputs, Member, MemberKind
 from .bundles.content import from_bytes
 from .bundles.file_sets import join_network_files

@@ -11,7 +11,7 @@ from ipaddress import ip_interface
 
 from _mcast.config.linux_commands import parse_command
 from ..diagnosis.topics.hosts.host_state import HostFacts
-from ..facts import KernelSetting
+from ..facts.host_multicast import KernelSetting
 from ..facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
 from ..model.firewall import RuleLine, parse_rule_lines
 from ..model.hosts import BRIDGE_PORT

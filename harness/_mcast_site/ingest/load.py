@@ -19,8 +19,8 @@ from _mcast.scenario import profiles
 from _mcast.scenario.file_names import SUFFIXES
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.topics.hosts.host_paths import stopped_hosts
-from ..facts import Fact
 from ..facts.hosts import BridgeVlans, Interface
+from ..facts.observation import Fact
 from ..facts.traffic import CorosyncVersion
 from ..model.ceph import CephConfig
 from ..model.changes import NO_CONDITIONS, AddressRemoval, FaultConditions

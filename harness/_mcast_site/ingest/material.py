@@ -7,12 +7,12 @@ from dataclasses import dataclass, replace
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.secrets import redact_lines
 from _mcast.terminal import replace_unprintable
-from ..facts import Fact
 from ..facts.firewall import FirewallRules
 from ..facts.flows import FlowSpecified
 from ..facts.gaps import GapKind
 from ..facts.identities import LearnedAddress
 from ..facts.log_context import LogContext
+from ..facts.observation import Fact
 from ..model.firewall import may_drop
 from ..model.flows import Flow
 from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind

@@ -10,10 +10,11 @@ from ..diagnosis.diagnose import diagnose
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.removals import without_removed
 from ..diagnosis.review.summary import review
-from ..facts import ClusterLink, ClusterSeen, Fact, TotemSettings
+from ..facts.cluster import ClusterLink, ClusterSeen, TotemSettings
 from ..facts.gaps import Gap, GapKind
 from ..facts.hosts import CorosyncUnreachable, KnetLink, QuorumDevice
 from ..facts.logs import NodeLog
+from ..facts.observation import Fact
 from .bundles import STDIN
 from .host_inputs import CLUSTER_FILES
 from .material import LineKey, Material

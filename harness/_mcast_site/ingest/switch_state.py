@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from _mcast.assumptions import Assumption, AssumptionCode
-from ..facts import Fact
+from ..facts.observation import Fact
 from ..facts.switch_state import SystemMtu
 from ..model.devices import STANDARD_MTU
 from .configs.read import Configuration

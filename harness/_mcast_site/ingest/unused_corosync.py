@@ -4,10 +4,11 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ..diagnosis.traffic import find_traffic
-from ..facts import ClusterSeen, Fact
 from ..facts.canonical import parse_ip_address
+from ..facts.cluster import ClusterSeen
 from ..facts.hosts import CorosyncUnreachable, KnetLink, ServiceState
 from ..facts.logs import LogEvent, NodeLog
+from ..facts.observation import Fact
 from ..facts.pacemaker import PacemakerProblem
 from ..facts.traffic import ClusterLayout, CorosyncVersion
 from .bundles import Inputs

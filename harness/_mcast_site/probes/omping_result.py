@@ -13,7 +13,8 @@ from _mcast.net.protocols.probes.program import AnswerReceived, Event, PeerStati
 from _mcast.net.wire.membership import Address
 from ..diagnosis.conclusion import conclusion
 from ..diagnosis.tally import SequenceTracker
-from ..facts import PeerSilent, ProbeFigures
+from ..facts.patterns import ProbeFigures
+from ..facts.probes import PeerSilent
 from .json_statistics import as_json
 
 _IN_FLIGHT_S = 0.5

@@ -16,7 +16,8 @@ from _mcast.plan.settings.firewall import read_rules
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
 from _mcast_site.diagnosis.topics.firewall.host_firewall import host_firewalls
-from _mcast_site.facts import Family, Filtered
+from _mcast_site.facts.host_filters import Filtered
+from _mcast_site.facts.snooping import Family
 from _mcast_site.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
 from _mcast_site.ingest.draft.model import DraftNode
 from _mcast_site.ingest.draft.outputs import outputs

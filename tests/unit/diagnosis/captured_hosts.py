@@ -3,8 +3,10 @@
 from dataclasses import replace
 from pathlib import Path
 
-from _mcast_site import facts as f
 from _mcast_site.facts import hosts as h
+from _mcast_site.facts.cluster import ClusterLink
+from _mcast_site.facts.host_multicast import KernelSetting
+from _mcast_site.facts.observation import Place
 from _mcast_site.ingest.outputs.read import read
 
 READINGS = [
@@ -12,7 +14,7 @@ READINGS = [
     for path in sorted((Path(__file__).parent / "captured").glob("n?.txt"))
 ]
 HEALTHY = tuple(fact for reading in READINGS for fact in reading.facts)
-AT = f.Place(source="added", line=1)
+AT = Place(source="added", line=1)
 
 
 def change(kind, select, **values):
@@ -47,7 +49,7 @@ def cut(number):
     """Disconnect n2 from the other nodes on one link."""
 
     def update(fact):
-        if isinstance(fact, f.ClusterLink) and fact.link == number:
+        if isinstance(fact, ClusterLink) and fact.link == number:
             return replace(fact, lost=("1", "3") if fact.where == "n2" else ("2",))
         if isinstance(fact, h.KnetLink) and fact.link == number and (fact.where == "n2" or fact.peer == "2"):
             return replace(fact, connected=False)
@@ -57,4 +59,4 @@ def cut(number):
 
 
 DETOUR = route(destination="10.78.0.0/25", interfaces=("vmbr0.20",))
-STRICT = add(f.KernelSetting(name="rp_filter", value=1, interface="all"))
+STRICT = add(KernelSetting(name="rp_filter", value=1, interface="all"))

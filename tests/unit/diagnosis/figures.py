@@ -1,7 +1,7 @@
 """Figures of probes made by hand, short to write."""
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast_site.facts import ProbeFigures
+from _mcast_site.facts.patterns import ProbeFigures
 
 
 def answers(node, peer, came, *, of=600, cast=AnswerCast.MULTICAST, **more):

@@ -6,7 +6,7 @@ from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.diagnosis.traffic import Basis
-from _mcast_site.facts import TotemSettings
+from _mcast_site.facts.cluster import TotemSettings
 from _mcast_site.facts.traffic import CorosyncVersion
 from _mcast_site.ingest.outputs.read import read
 

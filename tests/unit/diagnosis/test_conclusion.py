@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from _mcast_site.diagnosis.conclusion import conclusion
 from _mcast_site.diagnosis.tally import MAX_RUNS, SequenceTracker
-from _mcast_site.facts import NothingHeard, PeerSilent
+from _mcast_site.facts.probes import NothingHeard, PeerSilent
 from tests.unit.diagnosis.figures import pair
 
 ALL, NONE = range(1, 601), range(0)

@@ -12,23 +12,11 @@ from _mcast_site.diagnosis.causes import CAUSES_BY_KEY, DEFINITIONS, KNOWN_CAUSE
 from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.diagnosis.topics.multicast.probe_findings import is_link_local_alias
-from _mcast_site.facts import (
-    ClusterLink,
-    ClusterSeen,
-    Family,
-    Filtered,
-    GroupFlooded,
-    HostAddress,
-    HostFilter,
-    InterfaceMtu,
-    NoQuerier,
-    PeerSilent,
-    QuerierSeen,
-    RouterPorts,
-    Snooping,
-    TableOverflow,
-    TotemSettings,
-)
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, TotemSettings
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.host_multicast import GroupFlooded, HostAddress, InterfaceMtu
+from _mcast_site.facts.probes import PeerSilent
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, RouterPorts, Snooping, TableOverflow
 from tests.unit.diagnosis.figures import answers, mesh, pair
 
 ALL, NONE = range(1, 601), range(0)

@@ -4,8 +4,8 @@ import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.review.summary import review
-from _mcast_site.facts import ClusterSeen
 from _mcast_site.facts.canonical import canonical_address
+from _mcast_site.facts.cluster import ClusterSeen
 from _mcast_site.ingest.outputs.read import read
 
 

@@ -8,11 +8,12 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast_site import facts as f
 from _mcast_site.diagnosis.diagnose import certainty, diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.facts import hosts as h
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
+from _mcast_site.facts.host_multicast import ReversePathDrops
 from _mcast_site.facts.traffic import ClusterLayout
 from _mcast_site.ingest.outputs.read import read
 from tests.unit.diagnosis.captured_hosts import AT, DETOUR, HEALTHY, STRICT, add, change, cut, paste, route
@@ -34,7 +35,7 @@ def setting(key, value):
 
 
 def stop(facts):
-    status = (f.ClusterLink, f.ClusterSeen, h.KnetLink, h.UdpSocket)
+    status = (ClusterLink, ClusterSeen, h.KnetLink, h.UdpSocket)
     kept = [fact for fact in facts if fact.where != "n2" or not isinstance(fact, status)]
     return paste("corosync-cfgtool -s\nCould not initialize corosync configuration API error 2")(kept)
 
@@ -86,7 +87,7 @@ FAULTS = {
         "eth2",
         "",
         cut("1"),
-        change(f.ClusterLink, {"link": "1"}, address="10.78.0.9"),
+        change(ClusterLink, {"link": "1"}, address="10.78.0.9"),
     ),
     "no route": (
         "no-route",
@@ -252,7 +253,7 @@ HARMLESS = {
     "buffer of another program": (change(h.UdpCounters, {}, overflows=9000),),
     "translated VLAN": OTHER_VLAN,
     "detour that works": (DETOUR,),
-    "strict rp_filter": (STRICT, add(f.ReversePathDrops(packets=12))),
+    "strict rp_filter": (STRICT, add(ReversePathDrops(packets=12))),
     "isolated uplink": (change(h.BridgePort, {}, isolated=True),),
     "stale neighbour": (change(h.Neighbour, {"address": "10.78.0.1"}, state="STALE", **WRONG_MAC),),
     "explicit defaults": (
@@ -308,7 +309,7 @@ def test_corosync_is_not_reported_stopped_when_permission_is_denied():
 
 
 def test_missing_qdevice_vote_in_losing_partition_is_not_a_fault():
-    alone = change(f.ClusterSeen, {}, count=1, members=("n2",), quorate=False)
+    alone = change(ClusterSeen, {}, count=1, members=("n2",), quorate=False)
     causes, _ = diagnosed(cut("0"), cut("1"), alone, add(h.QuorumDevice(votes=False, is_connected=True)))
     assert "qdevice-no-vote" not in {cause.key for cause in causes}
 
@@ -379,10 +380,8 @@ def test_daemon_returning_try_again_is_running_but_unverified():
 @pytest.mark.parametrize(("mtu", "expected"), [(4000, []), (1400, ["mtu-mismatch"])])
 def test_mtu_difference_is_a_fault_with_udpu_only_if_its_packets_do_not_fit(mtu, expected):
     def udpu(facts):
-        kept = [fact for fact in facts if not isinstance(fact, h.KnetLink | f.ClusterLink)]
-        return [
-            replace(fact, transport="udpu") if isinstance(fact, f.TotemSettings) else fact for fact in kept
-        ]
+        kept = [fact for fact in facts if not isinstance(fact, h.KnetLink | ClusterLink)]
+        return [replace(fact, transport="udpu") if isinstance(fact, TotemSettings) else fact for fact in kept]
 
     causes, _ = diagnosed(udpu, change(h.Interface, {"where": "n1", "name": "eth2"}, mtu=mtu))
     assert [cause.key for cause in causes if cause.kind.fault] == expected
@@ -417,10 +416,8 @@ def test_a_device_that_lost_its_server_on_one_node_is_a_symptom_of_an_unknown_fa
 
 def test_a_rejecting_route_is_found_although_udpu_keeps_the_membership():
     def udpu(facts):
-        kept = [fact for fact in facts if not isinstance(fact, h.KnetLink | f.ClusterLink)]
-        return [
-            replace(fact, transport="udpu") if isinstance(fact, f.TotemSettings) else fact for fact in kept
-        ]
+        kept = [fact for fact in facts if not isinstance(fact, h.KnetLink | ClusterLink)]
+        return [replace(fact, transport="udpu") if isinstance(fact, TotemSettings) else fact for fact in kept]
 
     def one_link(facts):
         return [
@@ -432,7 +429,7 @@ def test_a_rejecting_route_is_found_although_udpu_keeps_the_membership():
 
     changes = (udpu, one_link, route(destination="10.77.0.1/32", kind="unreachable"))
     assert diagnosed(*changes)[0] == []
-    causes, _ = diagnosed(*changes, add(f.TotemLogged(what=f.Totem.RETRANSMITS, times=40)))
+    causes, _ = diagnosed(*changes, add(TotemLogged(what=Totem.RETRANSMITS, times=40)))
     assert probable(causes) == ["no-route"]
 
 

@@ -9,7 +9,7 @@ from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.coinciding import find_coinciding_lines
 from _mcast_site.diagnosis.incidents.triggers import find_triggers
-from _mcast_site.facts import HostAddress
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import Interface
 from _mcast_site.facts.traffic import ClusterLayout, ConfiguredNode
 from _mcast_site.facts.triggers import TriggerKind

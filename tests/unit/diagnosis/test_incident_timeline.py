@@ -15,7 +15,7 @@ from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.types import Scope
 from _mcast_site.diagnosis.review.summary import review
-from _mcast_site.facts import HostAddress
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import Interface
 from _mcast_site.facts.traffic import ClusterLayout, ConfiguredNode, RunningDaemons
 from _mcast_site.ingest.outputs.log_stream import read_log

@@ -8,7 +8,8 @@ from _mcast.net.wire import ethernet, ipv4
 from _mcast.net.wire.membership import Query
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.listener_facts import facts_from_summary
-from _mcast_site.facts import Family, GroupFlooded, NoQuerier, QuerierSeen
+from _mcast_site.facts.host_multicast import GroupFlooded
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
 
 
 def query(source="10.0.0.254", **says):

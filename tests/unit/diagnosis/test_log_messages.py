@@ -10,7 +10,7 @@ import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.review.summary import review
-from _mcast_site.facts import HostAddress
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import Interface
 from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.traffic import ClusterLayout, ConfiguredNode

@@ -8,21 +8,17 @@ from _mcast_site.diagnosis.cause_types import Cause
 from _mcast_site.diagnosis.causes import KNOWN_CAUSES
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import (
-    Fact,
-    Family,
-    Filtered,
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.host_multicast import (
     GroupJoined,
     GroupReported,
     HostAddress,
-    HostFilter,
     InterfaceMtu,
-    Members,
-    QuerierSeen,
-    Snooping,
     TunnelGroup,
 )
 from _mcast_site.facts.hosts import Interface
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.snooping import Family, Members, QuerierSeen, Snooping
 from _mcast_site.ingest.outputs.read import read
 from tests.unit.diagnosis.figures import pair
 

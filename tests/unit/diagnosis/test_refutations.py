@@ -4,9 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast_site import facts as f
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.facts import hosts as h
+from _mcast_site.facts.host_multicast import JoinRefused, KernelSetting, ReversePathDrops
+from _mcast_site.facts.probes import Pinged
+from _mcast_site.facts.snooping import Family, QuerierSeen, Snooping
 from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, NODES, PORT, cluster, on_n1
 from tests.unit.diagnosis.captured_hosts import DETOUR, HEALTHY, STRICT, add, change, cut, paste
@@ -117,7 +119,7 @@ def test_counter_reset_after_incident_does_not_refute_cause(restart, expected):
     [(0, "02:00:00:00:00:02", True), (9, "02:00:00:00:00:02", False), (0, "", False)],
 )
 def test_rp_filter_counter_refutes_only_if_arp_succeeded(packets, mac, is_refuted):
-    facts = captured(cut("1"), DETOUR, STRICT, add(f.ReversePathDrops(packets=packets)))
+    facts = captured(cut("1"), DETOUR, STRICT, add(ReversePathDrops(packets=packets)))
     facts = [replace(fact, mac=mac and fact.mac) if isinstance(fact, h.Neighbour) else fact for fact in facts]
     assert certainty("host-ignores", facts) == ("possible" if is_refuted else "probable")
 
@@ -145,8 +147,8 @@ def test_conntrack_table_with_space_does_not_explain_a_current_failure(count, ex
     [("n1", 20, "probable"), ("n1", 1024, "possible"), ("n2", 1024, "probable")],
 )
 def test_rejected_join_is_not_blamed_on_a_limit_that_was_raised(host, limit, expected):
-    setting = f.KernelSetting(where=host, name="igmp_max_memberships", value=limit)
-    assert certainty("too-many-groups", [f.JoinRefused(where="n1"), setting]) == expected
+    setting = KernelSetting(where=host, name="igmp_max_memberships", value=limit)
+    assert certainty("too-many-groups", [JoinRefused(where="n1"), setting]) == expected
 
 
 @pytest.mark.parametrize(("hosts", "expected"), [(NODES, "possible"), (NODES[:2], "probable")])
@@ -159,8 +161,8 @@ def test_crypto_mismatch_is_not_probable_if_all_nodes_have_same_key(hosts, expec
 
 
 def test_missing_querier_is_not_probable_if_a_querier_is_active():
-    expiry = [*mesh(NODES, lambda *_: range(1, 262)), f.Snooping(family=f.Family.IGMP, on=True)]
-    querier = f.QuerierSeen(family=f.Family.IGMP, address="10.0.0.254")
+    expiry = [*mesh(NODES, lambda *_: range(1, 262)), Snooping(family=Family.IGMP, on=True)]
+    querier = QuerierSeen(family=Family.IGMP, address="10.0.0.254")
     assert certainty("snooping-without-querier", expiry) == "probable"
     assert certainty("snooping-without-querier", [*expiry, querier]) == "possible"
 
@@ -174,7 +176,7 @@ def test_igmp_filter_is_not_probable_after_a_long_test_without_loss(seconds, exp
 @pytest.mark.parametrize(("replies", "expected"), [(3, "probable"), (0, "possible")])
 def test_lost_large_pings_indicate_a_size_limit_only_if_the_peer_answers_small_pings(replies, expected):
     runs = [("10.0.0.2", 1500, 0), ("10.0.0.2", 84, replies), ("10.0.0.3", 84, 3)]
-    pings = [f.Pinged(peer=peer, size=size, sent=3, received=received) for peer, size, received in runs]
+    pings = [Pinged(peer=peer, size=size, sent=3, received=received) for peer, size, received in runs]
     assert certainty("size-limit", pings) == expected
 
 

@@ -1,22 +1,37 @@
 """Every fact type and field is either evaluated by a rule or reported as not checked."""
 
+import inspect
 import sys
 from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
 
-from _mcast_site import facts as f
 from _mcast_site.diagnosis.conclusion import conclusion
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.review.health import shows_health
 from _mcast_site.diagnosis.review.summary import review
+from _mcast_site.facts import cluster, host_filters, host_multicast, patterns, port_settings, probes, snooping
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
+from _mcast_site.facts.host_multicast import ReversePathDrops
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.port_settings import (
+    DescribedPort,
+    DescribedPorts,
+    PortProblem,
+    PortRestriction,
+    TrunkLacks,
+)
+from _mcast_site.facts.probes import PeerSilent, Pinged
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping, TableOverflow, TaggedBridge
 from _mcast_site.ingest.outputs.read import read
 from tests.unit.diagnosis.figures import pair
 
-EXPORTED = [getattr(f, name) for name in f.__all__]
-TYPES = [kind for kind in EXPORTED if issubclass(kind, f.Fact) and kind is not f.Fact]
+MODULES = (cluster, host_filters, host_multicast, patterns, port_settings, probes, snooping)
+CLASSES = [kind for module in MODULES for _, kind in inspect.getmembers(module, inspect.isclass)]
+NOT_COVERED = {Fact, host_multicast.GroupCaptured, snooping.FailedQuerierHook}
+TYPES = [kind for kind in dict.fromkeys(CLASSES) if issubclass(kind, Fact) and kind not in NOT_COVERED]
 NOT_EVALUATED = {(kind, name): topic for kind in TYPES for name, topic in kind.unevaluated.items()}
 SAMPLES = Path(__file__).parents[1] / "ingest" / "outputs" / "samples"
 LABELS = {
@@ -33,7 +48,7 @@ LABELS = {
     "ReversePathDrops.is_cumulative",
 }
 """Fields that only identify or describe their fact in the listing. Their values cannot indicate a fault."""
-READ_AS_CONTEXT = {(f.ClusterSeen, "qdevice"), (f.Snooping, "querier_address")}
+READ_AS_CONTEXT = {(ClusterSeen, "qdevice"), (Snooping, "querier_address")}
 """Fields that rules read in order to interpret other facts. No rule finds a fault in their own values."""
 
 
@@ -42,27 +57,27 @@ def complaints():
     readings = [read(path.read_text(encoding="utf-8")).facts for path in sorted(SAMPLES.glob("*.txt"))]
     yield from readings
     extra = (
-        f.TrunkLacks(port="p1", to="east", vlans=("5",)),
-        f.Pinged(peer="n2", size=1400, sent=5, received=0),
-        f.Pinged(peer="n2", size=84, sent=5, received=5),
-        f.Snooping(family=f.Family.IGMP, on=True, querier=True, query_interval_s=60, vlan="5", where="east"),
-        f.QuerierSeen(family=f.Family.IGMP, address="10.0.0.1", interval_s=125),
-        f.PeerSilent(peer="n3"),
+        TrunkLacks(port="p1", to="east", vlans=("5",)),
+        Pinged(peer="n2", size=1400, sent=5, received=0),
+        Pinged(peer="n2", size=84, sent=5, received=5),
+        Snooping(family=Family.IGMP, on=True, querier=True, query_interval_s=60, vlan="5", where="east"),
+        QuerierSeen(family=Family.IGMP, address="10.0.0.1", interval_s=125),
+        PeerSilent(peer="n3"),
     )
     yield (*extra, *(fact for facts in readings for fact in facts))
     yield extra
     yield (
-        f.TotemSettings(transport="udp", nodes=("n1",)),
-        f.Snooping(family=f.Family.IGMP, on=True, querier=False, vlan="5", where="east"),
-        f.Snooping(family=f.Family.IGMP, on=True, querier=True, vlan="6", where="east"),
-        f.DescribedPorts(where="east", ports=(f.DescribedPort(port="p2", to="n1", vlans="5-6"),)),
-        f.PortProblem(
-            where="east", restriction=f.PortRestriction.SHUT_DOWN, port="p2", vlans="5-6", detail="is off"
+        TotemSettings(transport="udp", nodes=("n1",)),
+        Snooping(family=Family.IGMP, on=True, querier=False, vlan="5", where="east"),
+        Snooping(family=Family.IGMP, on=True, querier=True, vlan="6", where="east"),
+        DescribedPorts(where="east", ports=(DescribedPort(port="p2", to="n1", vlans="5-6"),)),
+        PortProblem(
+            where="east", restriction=PortRestriction.SHUT_DOWN, port="p2", vlans="5-6", detail="is off"
         ),
-        f.PortProblem(
-            where="east", restriction=f.PortRestriction.VLAN_INACTIVE, port="", vlans="5", detail="is off"
+        PortProblem(
+            where="east", restriction=PortRestriction.VLAN_INACTIVE, port="", vlans="5", detail="is off"
         ),
-        f.TaggedBridge(vlans="all", own=("5",)),
+        TaggedBridge(vlans="all", own=("5",)),
     )
 
 
@@ -73,7 +88,7 @@ def test_every_fact_type_is_checked_or_reported():
 
 @pytest.mark.slow
 def test_every_field_is_evaluated_or_reported(monkeypatch):
-    cases = [*complaints(), (f.ClusterLink(link="0", size=3),)]
+    cases = [*complaints(), (ClusterLink(link="0", size=3),)]
     evaluated = set()
 
     def record(fact, name):
@@ -99,21 +114,21 @@ def test_every_field_is_evaluated_or_reported(monkeypatch):
 
 
 def test_a_field_that_no_rule_reads_is_named():
-    assert NOT_EVALUATED[f.TotemSettings, "ttl"] in review([f.TotemSettings(ttl=1)], ()).not_checked
-    assert NOT_EVALUATED[f.TotemSettings, "ttl"] not in review([f.TotemSettings()], ()).not_checked
+    assert NOT_EVALUATED[TotemSettings, "ttl"] in review([TotemSettings(ttl=1)], ()).not_checked
+    assert NOT_EVALUATED[TotemSettings, "ttl"] not in review([TotemSettings()], ()).not_checked
 
 
 @pytest.mark.parametrize(
     "fact",
     [
-        f.PeerSilent(peer="n2"),
-        f.NoQuerier(family=f.Family.IGMP),
-        f.QuerierSeen(family=f.Family.IGMP, address="10.0.0.1", interval_s=600),
-        f.ClusterSeen(count=2, expected=3),
-        f.ClusterLink(link="1", lost=("2",)),
-        f.ReversePathDrops(packets=3),
-        f.TotemLogged(what=f.Totem.LEFT),
-        f.TableOverflow(),
+        PeerSilent(peer="n2"),
+        NoQuerier(family=Family.IGMP),
+        QuerierSeen(family=Family.IGMP, address="10.0.0.1", interval_s=600),
+        ClusterSeen(count=2, expected=3),
+        ClusterLink(link="1", lost=("2",)),
+        ReversePathDrops(packets=3),
+        TotemLogged(what=Totem.LEFT),
+        TableOverflow(),
     ],
     ids=lambda fact: type(fact).__name__,
 )

@@ -10,8 +10,8 @@ from _mcast_site.diagnosis.cause_types import Cause, FaultSite
 from _mcast_site.diagnosis.causes import CAUSES_BY_KEY
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.placeholders import with_real_names
-from _mcast_site.facts import HostAddress
 from _mcast_site.facts import switch_state as s
+from _mcast_site.facts.host_multicast import HostAddress
 from multicast_harness import diagnose_case
 
 SELECTED = "chronyd[5]: Selected source 10.0.0.9"

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast_site import facts as f
 from _mcast_site.diagnosis import risks
 from _mcast_site.diagnosis.advice import with_fitting_remedy, with_missing_commands
 from _mcast_site.diagnosis.cause_types import Cause, Provided
@@ -12,7 +11,9 @@ from _mcast_site.diagnosis.causes import CAUSES_BY_KEY
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts import hosts as h
+from _mcast_site.facts.cluster import ClusterLink
 from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.snooping import Family, Snooping
 from _mcast_site.facts.traffic import RunningDaemons
 from _mcast_site.health.observation import observe
 from multicast_harness import diagnose_case
@@ -70,7 +71,7 @@ def test_querier_fault_is_a_risk_only_after_the_cluster_has_outlived_it(
         "n1", "[TOTEM ] A new membership (1.9) was formed. Members joined: 2", "[QUORUM] Members[2]: 1 2"
     )
     facts = [
-        f.Snooping(where="n1", family=f.Family.IGMP, on=True, querier=True, zero_source=True, linux=True),
+        Snooping(where="n1", family=Family.IGMP, on=True, querier=True, zero_source=True, linux=True),
         RunningDaemons(where="n1", names=(daemon,)),
     ]
     for fact in read(config("transport: udp"), journal=joined, state=status(2, date)).material.facts:
@@ -174,7 +175,7 @@ def cause_of(key):
 def test_advice_requests_an_output_only_if_some_node_lacks_it(read, hosts):
     facts = list(read(config()).material.facts)
     for host in hosts:
-        facts += (RunningDaemons(where=host, names=()), f.ClusterLink(where=host, link="0"))
+        facts += (RunningDaemons(where=host, names=()), ClusterLink(where=host, link="0"))
     case, cause = FactIndex(facts), cause_of("link-down")
     is_complete = hosts == NODES
     command = with_missing_commands(cause, case).kind.command
@@ -185,7 +186,7 @@ def test_advice_requests_an_output_only_if_some_node_lacks_it(read, hosts):
 
 @pytest.mark.parametrize("links", ["0", "01"])
 def test_second_link_is_recommended_only_to_a_cluster_with_one(links):
-    case, cause = FactIndex(f.ClusterLink(where="n1", link=link) for link in links), cause_of("self-fenced")
+    case, cause = FactIndex(ClusterLink(where="n1", link=link) for link in links), cause_of("self-fenced")
     assert (with_fitting_remedy(cause, case) == cause) is (links == "0")
 
 

@@ -4,7 +4,9 @@ import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.review.summary import review
-from _mcast_site.facts import ClusterSeen, DescribedPort, DescribedPorts, Place
+from _mcast_site.facts.cluster import ClusterSeen
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.port_settings import DescribedPort, DescribedPorts
 from _mcast_site.ingest.outputs.read import read
 
 NODES = ("n1", "n2", "n3")

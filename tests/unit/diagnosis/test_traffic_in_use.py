@@ -9,7 +9,8 @@ from _mcast_site.diagnosis.formatting import fact_data
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.diagnosis.topics.firewall.firewall_findings import firewalls_accept_cluster
 from _mcast_site.diagnosis.traffic import Basis
-from _mcast_site.facts import ClusterLink, ClusterSeen, Family, NoQuerier
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen
+from _mcast_site.facts.snooping import Family, NoQuerier
 from _mcast_site.facts.traffic import CorosyncVersion, VrrpInUse
 from _mcast_site.ingest.outputs.read import read
 from support.sites.firewalled_cluster import LOST, NODES, PORT, QDEVICE, cluster, on_n1, probable, ufw, zone

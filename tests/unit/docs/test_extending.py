@@ -9,7 +9,7 @@ import pytest
 
 from _mcast_site.emit import data
 from _mcast_site.emit.model import ChangeKind
-from _mcast_site.facts import QuerierSeen
+from _mcast_site.facts.snooping import QuerierSeen
 from _mcast_site.ingest.configs import read as configurations
 from _mcast_site.ingest.configs.base.line_coverage import LineStatus
 from _mcast_site.ingest.outputs import read

@@ -15,8 +15,8 @@ from _mcast.cli import execute
 from _mcast.reporting.text.comparison import as_data
 from _mcast.scenario.profiles import load
 from _mcast.testing.platforms.table import HEADINGS, Row, data
-from _mcast_site.facts import DescribedFact
 from _mcast_site.facts.experiments import ResetSetting
+from _mcast_site.facts.observation import DescribedFact
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
 

@@ -7,7 +7,7 @@ import pytest
 from _mcast.scenario.sections.switch_ports import SwitchPort
 from _mcast_site.diagnosis.causes import KNOWN_CAUSES
 from _mcast_site.emit.model import ChangeKind
-from _mcast_site.facts import PortRestriction
+from _mcast_site.facts.port_settings import PortRestriction
 from _mcast_site.model.devices import Port
 from _mcast_site.model.port_flags import PORT_FLAGS, enabled_flags
 

@@ -14,8 +14,8 @@ from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast_site.diagnosis.incidents.scope import departures, race_winners
 from _mcast_site.diagnosis.incidents.tracker import HOST_RESET
 from _mcast_site.diagnosis.incidents.types import Incident, Timeline
-from _mcast_site.facts.event_kinds import FENCING_EVENTS
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.event_kinds import FENCING_EVENTS, EventKind
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.triggers import Trigger
 from _mcast_site.health.comparison import Aspect, Property, Span
 from _mcast_site.search.audit.model import FailureImpact

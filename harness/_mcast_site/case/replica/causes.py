@@ -7,9 +7,9 @@ from _mcast.terminal import replace_unprintable
 from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence, FaultSite, KnownCause, Level
 from _mcast_site.diagnosis.ranking import is_strong
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import Place
 from _mcast_site.facts.experiments import ResetSetting
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Place
 from _mcast_site.replica.investigation import Investigation
 from _mcast_site.replica.kernel_state.model import DeviceChange, Suspect
 from ..attribution import changed_sites

@@ -6,8 +6,8 @@ from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ExitCode, HarnessError
 from _mcast.terminal import replace_unprintable
 from _mcast.testing.trial import OnProgress
-from _mcast_site.facts import Place
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Place
 from _mcast_site.ingest.load import Site
 from _mcast_site.replica.application import corosync_application
 from _mcast_site.replica.investigation import Investigation, Question, investigate

@@ -21,7 +21,7 @@ from _mcast.text import abbreviate
 from _mcast_site.case.reading import Reading, apply_rules, qualify_excerpt
 from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence
 from _mcast_site.diagnosis.formatting import format_locations
-from _mcast_site.facts import Members
+from _mcast_site.facts.snooping import Members
 from _mcast_site.ingest.bundles import Snapshot
 from _mcast_site.ingest.file_parser import CAPTURE
 from _mcast_site.ingest.load import load_site

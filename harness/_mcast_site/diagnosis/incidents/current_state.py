@@ -6,9 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from _mcast_site.facts import ClusterLink, ClusterSeen, Fact
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen
+from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.hosts import CorosyncUnreachable, KnetLink
-from _mcast_site.facts.logs import EventKind, LogEvent, NodeLog, SuspendedCorosync
+from _mcast_site.facts.logs import LogEvent, NodeLog, SuspendedCorosync
+from _mcast_site.facts.observation import Fact
 from ..traffic import Traffic
 from .types import Incident, Timeline
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from _mcast_site.facts.event_kinds import NETWORKING_OFF
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.event_kinds import NETWORKING_OFF, EventKind
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.triggers import TriggerKind
 from ..fact_index import FactIndex
 from .context import find_activities

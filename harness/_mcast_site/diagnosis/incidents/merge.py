@@ -10,8 +10,8 @@ from itertools import pairwise
 from statistics import median_low
 
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast_site.facts.event_kinds import VRRP_EVENTS, LineOrder
-from _mcast_site.facts.logs import EventKind, LogEvent, NodeLog
+from _mcast_site.facts.event_kinds import VRRP_EVENTS, EventKind, LineOrder
+from _mcast_site.facts.logs import LogEvent, NodeLog
 from _mcast_site.facts.procedures import UnfinishedProcedure
 from _mcast_site.facts.text import format_duration, name_node
 from .procedures import find_unfinished

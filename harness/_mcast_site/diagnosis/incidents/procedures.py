@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
-from _mcast_site.facts.logs import EventKind, LogEvent, NodeLog
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.logs import LogEvent, NodeLog
 from _mcast_site.facts.procedures import COROSYNC_GROUP, Procedure, ProcedureStep, UnfinishedProcedure
 
 _RESTARTS = frozenset({EventKind.BOOT, EventKind.STARTED, EventKind.STOPPING, EventKind.EXITED})

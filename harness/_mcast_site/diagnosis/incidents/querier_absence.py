@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from _mcast_site.facts import Fact, Family, QuerierSeen, Snooping
-from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.snooping import Family, QuerierSeen, Snooping
 from _mcast_site.facts.switch_state import SwitchEventKind
 from _mcast_site.facts.triggers import Trigger, TriggerKind
 from _mcast_site.model.devices import Device, State

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.triggers import Trigger, TriggerKind
 from ..fact_index import FactIndex
 from .tracker import HOST_RESET

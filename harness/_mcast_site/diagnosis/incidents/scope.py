@@ -7,8 +7,8 @@ from dataclasses import replace
 from itertools import combinations
 
 from _mcast.text import join_names
-from _mcast_site.facts.event_kinds import FENCING_FAILED, MEMBER_LOST
-from _mcast_site.facts.logs import EventKind, LogEvent, describe_event
+from _mcast_site.facts.event_kinds import FENCING_FAILED, MEMBER_LOST, EventKind
+from _mcast_site.facts.logs import LogEvent, describe_event
 from _mcast_site.facts.text import name_nodes
 from .merge import Coverage, MergedLogs
 from .tracker import HOST_RESET

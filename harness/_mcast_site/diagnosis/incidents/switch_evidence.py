@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from _mcast_site.facts import Fact
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.switch_state import (
     PortCounters,
     PortStatus,

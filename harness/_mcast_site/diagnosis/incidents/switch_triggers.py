@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
-from _mcast_site.facts import Fact
 from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.switch_state import PortState, SwitchEvent, SwitchEventKind
 from _mcast_site.facts.triggers import Trigger, TriggerKind
 from ..fact_index import FactIndex

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from _mcast_site.facts.event_kinds import HOST_EVENTS, NETWORKING_OFF, NO_ACTIVE_MEMBER
+from _mcast_site.facts.event_kinds import HOST_EVENTS, NETWORKING_OFF, NO_ACTIVE_MEMBER, EventKind
 from _mcast_site.facts.hosts import Interface
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
 from ..fact_index import FactIndex
 from .context import first_failure, onset_time

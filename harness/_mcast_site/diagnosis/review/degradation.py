@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from _mcast_site.facts import Fact, Pinged
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.hosts import (
     BacklogCounters,
@@ -24,6 +23,8 @@ from _mcast_site.facts.hosts import (
     UdpSocket,
 )
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.probes import Pinged
 from _mcast_site.facts.traffic import COROSYNC_PORT
 from ..cause_types import Cause
 from ..fact_index import FactIndex

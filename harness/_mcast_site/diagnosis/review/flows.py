@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from _mcast_site.facts import Fact, Filtered, HostFilter
 from _mcast_site.facts.firewall import FirewallRules
 from _mcast_site.facts.flows import MembershipList
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_filters import Filtered, HostFilter
 from _mcast_site.facts.hosts import RouteTable, UdpSocket
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.model.flows import FlowOrigin
 from ..fact_index import FactIndex
 from ..flow_inference import is_housekeeping

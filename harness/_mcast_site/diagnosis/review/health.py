@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from _mcast_site.facts import ClusterLink, ClusterSeen
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen
 from ..fact_index import FactIndex
 from ..incidents.current_state import SAME_STATE_S, is_whole_now, latest_status
 from ..topics.hosts.endpoints import flow_endpoints

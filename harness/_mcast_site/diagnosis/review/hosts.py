@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
-from _mcast_site.facts import Fact
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.hosts import CorosyncSettings, CorosyncUnreachable, RouteTable
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.traffic import CorosyncVersion
 from _mcast_site.model.hosts import TUNNELS
 from ..corosync_settings import unloaded_settings

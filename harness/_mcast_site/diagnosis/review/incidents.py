@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from _mcast_site.facts import Fact, Place
 from _mcast_site.facts.event_kinds import VRRP_EVENTS, EventKind
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.logs import LogEvent, classify_event
+from _mcast_site.facts.observation import Fact, Place
 from _mcast_site.facts.procedures import Procedure
 from ..incidents.alarms import subject_of
 from ..incidents.types import Timeline

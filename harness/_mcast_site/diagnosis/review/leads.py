@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from _mcast_site.facts import ClusterSeen, Fact
+from _mcast_site.facts.cluster import ClusterSeen
 from _mcast_site.facts.event_kinds import HOST_EVENTS, MEMBER_LOST, VRRP_EVENTS, EventKind
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.hosts import BridgePort, Interface, LinkMode, ServiceState
 from _mcast_site.facts.logs import LogEvent, classify_event
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.text import name_node
 from ..advice import missing_commands
 from ..assessment import NextStep

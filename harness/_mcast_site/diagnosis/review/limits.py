@@ -5,20 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from _mcast_site.facts import (
-    Filtered,
-    HostFilter,
-    NoQuerier,
-    Origin,
-    Place,
-    PortProblem,
-    PortRestriction,
-    QuerierSeen,
-    Snooping,
-)
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_filters import Filtered, HostFilter, Origin
 from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.port_settings import PortProblem, PortRestriction
+from _mcast_site.facts.snooping import NoQuerier, QuerierSeen, Snooping
 from ..cluster_location import addresses_with_guessed_vlan
 from ..cluster_ports import ClusterPorts
 from ..fact_index import FactIndex

@@ -14,10 +14,10 @@ from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.names import PROTOCOLS
 from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP
 from _mcast.net.protocols.firewall.rules import Chain, FirewallRule
-from _mcast_site.facts import Place
 from _mcast_site.facts.firewall import FirewallRules
 from _mcast_site.facts.gaps import Gap, GapKind, Selection, SwitchSetting
 from _mcast_site.facts.logs import NodeLog
+from _mcast_site.facts.observation import Place
 from _mcast_site.model.devices import vlan_subject
 from _mcast_site.model.hosts import TUNNELS
 from ..cluster_ports import ClusterPorts, may_carry

@@ -11,13 +11,25 @@ from dataclasses import dataclass, replace
 
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast.terminal import replace_unprintable
-from _mcast_site import facts as f
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, TotemLogged
 from _mcast_site.facts.firewall import FirewallRules
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.host_multicast import (
+    GroupFlooded,
+    GroupJoined,
+    HostAddress,
+    InterfaceMtu,
+    KernelSetting,
+    ReversePathDrops,
+)
 from _mcast_site.facts.hosts import CAPACITY_SETTINGS, Interface, QuorumDevice
 from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.names import join_names
-from _mcast_site.facts.patterns import MEMBERSHIP_S
+from _mcast_site.facts.observation import Fact, Place
+from _mcast_site.facts.patterns import MEMBERSHIP_S, ProbeFigures
+from _mcast_site.facts.port_settings import PortProblem, PortRestriction, TrunkLacks
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping, TableOverflow
 from ..cause_types import Cause
 from ..fact_index import FactIndex
 from ..incidents.context import find_activities
@@ -43,7 +55,7 @@ from .settled import settle
 _QUERY_INTERVAL_S = 125.0
 """The default query interval (RFC 9776, section 8.2)."""
 _UNUSED_MULTICAST = "IGMP, MLD and multicast forwarding, which the traffic in use does not need"
-_MULTICAST_FACTS = (f.NoQuerier, f.QuerierSeen, f.Snooping, f.HostFilter, f.GroupFlooded, f.TableOverflow)
+_MULTICAST_FACTS = (NoQuerier, QuerierSeen, Snooping, HostFilter, GroupFlooded, TableOverflow)
 _EVALUATED_SETTINGS = frozenset({"rp_filter", "igmp_max_memberships", *CAPACITY_SETTINGS, *BRIDGE_FILTERS})
 
 
@@ -63,7 +75,7 @@ class Review:
     guesses: tuple[str, ...] = ()
 
 
-def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap] = ()) -> Review:
+def review(facts: Iterable[Fact], causes: Sequence[Cause], gaps: Iterable[Gap] = ()) -> Review:
     """Determine which topics a diagnosis checked and which input remains unexplained.
 
     ``gaps`` lists the input that the parsers could not account for.
@@ -109,16 +121,16 @@ def _possibly_new_risks(case: FactIndex, causes: Sequence[Cause]) -> Iterator[Ga
     for cause in causes:
         if cause.may_be_new:
             # A risk needs a status output, so that line is quoted if no evidence has a line.
-            facts = (*cause.supports[0].facts, *case.all(f.ClusterSeen))
+            facts = (*cause.supports[0].facts, *case.all(ClusterSeen))
             place = next((fact.at for fact in facts if fact.at is not None), None)
             reason = f"the cluster works, but multicast may stop within minutes if this is new: {cause.title}"
             yield Gap(kind=GapKind.INCONCLUSIVE, reason=reason, at=place)
 
 
-def _unrelated_rate_limits(case: FactIndex) -> set[f.Place | None]:
+def _unrelated_rate_limits(case: FactIndex) -> set[Place | None]:
     """Return the lines that set storm control on ports that a working cluster does not use."""
     places = set()
-    for fact in case.all(f.PortProblem):
+    for fact in case.all(PortProblem):
         is_limit = case.is_healthy and fact.is_ample_limit is not None
         if is_limit and (is_irrelevant(case, fact) or not may_carry_cluster(case, fact.vlans)):
             places.add(fact.at)
@@ -157,7 +169,7 @@ def _resolve_relevance(case: FactIndex, gap: Gap) -> Gap:
     elif gap.kind is GapKind.IF_TRAFFIC_UNKNOWN:
         applies = not case.traffic.transport and not case.traffic.flows
     elif gap.kind is GapKind.IF_MEMBER:
-        applies = bool(case.all(f.GroupJoined))
+        applies = bool(case.all(GroupJoined))
     else:
         return gap
     return replace(gap, kind=GapKind.UNEXPLAINED if applies else GapKind.NOT_CHECKED)
@@ -180,7 +192,7 @@ def _sources_with_zones(case: FactIndex) -> set[str]:
 def _hosts_by_source(case: FactIndex) -> dict[str, set[str]]:
     hosts: dict[str, set[str]] = {}
     for fact in case.facts:
-        if isinstance(fact, f.HostAddress | f.InterfaceMtu) and fact.at is not None:
+        if isinstance(fact, HostAddress | InterfaceMtu) and fact.at is not None:
             hosts.setdefault(fact.at.source, set()).add(fact.where)
     return hosts
 
@@ -191,11 +203,11 @@ def _filters_bridged_frames(case: FactIndex) -> bool:
     This is true if br_netfilter is enabled, or if the host has a bridge and the state of br_netfilter is
     unknown.
     """
-    settings = [fact for fact in case.all(f.KernelSetting) if fact.name in BRIDGE_FILTERS]
+    settings = [fact for fact in case.all(KernelSetting) if fact.name in BRIDGE_FILTERS]
     if settings:
         return any(setting.value for setting in settings)
-    has_ports = any(fact.bridge for fact in case.all(f.InterfaceMtu))
-    return has_ports or any(fact.linux for fact in case.all(f.Snooping))
+    has_ports = any(fact.bridge for fact in case.all(InterfaceMtu))
+    return has_ports or any(fact.linux for fact in case.all(Snooping))
 
 
 def _open_subjects(case: FactIndex) -> Iterator[Gap]:
@@ -204,12 +216,12 @@ def _open_subjects(case: FactIndex) -> Iterator[Gap]:
     if case.traffic.vrrp and not has_one_master(case):
         subjects.append("whether each virtual router has exactly one master")
     subjects += unchecked_flow_subjects(case)
-    on_paths = {f.InterfaceMtu, f.HostAddress} if ring_paths(case) else set()
+    on_paths = {InterfaceMtu, HostAddress} if ring_paths(case) else set()
     subjects += [kind.open_subject for kind in types if kind.open_subject and kind not in on_paths]
     for fact in case.facts:
         subjects += [subject for name, subject in fact.unevaluated.items() if _has_value(getattr(fact, name))]
     if case.all(QuorumDevice):
-        subjects = [subject for subject in subjects if subject != f.ClusterSeen.unevaluated.get("qdevice")]
+        subjects = [subject for subject in subjects if subject != ClusterSeen.unevaluated.get("qdevice")]
     for subject in dict.fromkeys(subjects):
         yield Gap(kind=GapKind.NOT_CHECKED, reason=subject)
 
@@ -224,20 +236,16 @@ def _fact_gaps(case: FactIndex, causes: Sequence[Cause]) -> Iterator[Gap]:
     cited = {fact for cause in causes if cause.kind.fault or cause.is_risk for fact in cited_facts(cause)}
     yield from timeline_gaps(case.timeline, cited)
     yield from switch_gaps(case, cited)
-    has_cited_event = bool(case.all(NodeLog)) or any(isinstance(fact, f.TotemLogged) for fact in cited)
+    has_cited_event = bool(case.all(NodeLog)) or any(isinstance(fact, TotemLogged) for fact in cited)
     for pair in case.pairs:
         if not cited.isdisjoint(pair.facts):
             cited.update(pair.facts)
     # A missing node or link is an effect of any fault that is probable.
-    effects = (f.ClusterSeen, f.ClusterLink) if any(not cause.doubtful for cause in faults) else ()
+    effects = (ClusterSeen, ClusterLink) if any(not cause.doubtful for cause in faults) else ()
     symptoms = _Symptoms(case)
     for fact in case.facts:
         # One incident produces several corosync events, and the rules cite only the most significant.
-        if (
-            fact in cited
-            or isinstance(fact, effects)
-            or (has_cited_event and isinstance(fact, f.TotemLogged))
-        ):
+        if fact in cited or isinstance(fact, effects) or (has_cited_event and isinstance(fact, TotemLogged)):
             continue
         if (gap := symptoms.of(fact)) is not None:
             yield gap
@@ -256,24 +264,24 @@ class _Symptoms:
             switch.querier and switch.query_interval_s for switch in case.snooping_switches
         )
 
-    def of(self, fact: f.Fact) -> Gap | None:
+    def of(self, fact: Fact) -> Gap | None:
         """Return a ``Gap`` for a fact that no diagnosed cause cites as evidence, or None if the fact shows no
         problem.
         """
-        if isinstance(fact, f.HostFilter) and is_superseded(self._case, fact):
+        if isinstance(fact, HostFilter) and is_superseded(self._case, fact):
             return None
         if subject := self._unused(fact) or self._out_of_scope(fact):
             return Gap(kind=GapKind.NOT_CHECKED, reason=subject)
-        if isinstance(fact, f.HostFilter):
-            is_unneeded = self._floods and fact.drops in {f.Filtered.IGMP, f.Filtered.REPORTS}
+        if isinstance(fact, HostFilter):
+            is_unneeded = self._floods and fact.drops in {Filtered.IGMP, Filtered.REPORTS}
             if drops_cluster_traffic(self._case, fact) is False or (is_unneeded and self._case.is_healthy):
                 return None
             reason = f"the firewall may drop {fact.traffic}"
-        elif isinstance(fact, f.ReversePathDrops) and fact.packets and has_known_path(self._case, fact.where):
+        elif isinstance(fact, ReversePathDrops) and fact.packets and has_known_path(self._case, fact.where):
             return Gap(kind=GapKind.NOT_CHECKED, reason="rp_filter drops of traffic other than the cluster's")
-        elif isinstance(fact, f.TrunkLacks):
+        elif isinstance(fact, TrunkLacks):
             reason = f"{fact.port} does not carry VLAN {', '.join(fact.vlans)}, which has access ports"
-        elif isinstance(fact, f.PortProblem) and fact.restriction is f.PortRestriction.SHUT_DOWN:
+        elif isinstance(fact, PortProblem) and fact.restriction is PortRestriction.SHUT_DOWN:
             reason = f"{fact.port} is shut down, but appears to be in use"
         elif fact.is_abnormal or self._has_unusual_timers(fact):
             reason = fact.describe()
@@ -281,17 +289,17 @@ class _Symptoms:
             return None
         return Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
 
-    def _unused(self, fact: f.Fact) -> str:
+    def _unused(self, fact: Fact) -> str:
         """Return the topic of an outdated or irrelevant fact. Return an empty string for any other fact."""
         if self._case.traffic.uses_multicast is False and _concerns_only_multicast(fact):
             return _UNUSED_MULTICAST
-        is_degraded = isinstance(fact, f.ClusterSeen) and fact.is_abnormal
+        is_degraded = isinstance(fact, ClusterSeen) and fact.is_abnormal
         if is_degraded and fact in self._case.derived(outdated_status):
             return "why nodes or votes were missing in an earlier status output"
-        is_off_path = isinstance(fact, f.PortProblem | f.TrunkLacks) and is_irrelevant(self._case, fact)
+        is_off_path = isinstance(fact, PortProblem | TrunkLacks) and is_irrelevant(self._case, fact)
         return "switch settings that do not affect the cluster's path" if is_off_path else ""
 
-    def _out_of_scope(self, fact: f.Fact) -> str:
+    def _out_of_scope(self, fact: Fact) -> str:
         """Return the topic of a fact that appears to be unrelated to the cluster's traffic.
 
         Return an empty string for any other fact.
@@ -299,33 +307,33 @@ class _Symptoms:
         case = self._case
         subject = ""
         match fact:
-            case f.NoQuerier() | f.HostFilter() if fact.family is not case.family:
-                if isinstance(fact, f.NoQuerier) or case.pairs or case.cluster_addresses:
-                    subject = "IPv6 multicast" if fact.family is f.Family.MLD else "IPv4 multicast"
-            case f.HostFilter(drops=f.Filtered.PROBE):
+            case NoQuerier() | HostFilter() if fact.family is not case.family:
+                if isinstance(fact, NoQuerier) or case.pairs or case.cluster_addresses:
+                    subject = "IPv6 multicast" if fact.family is Family.MLD else "IPv4 multicast"
+            case HostFilter(drops=Filtered.PROBE):
                 subject = "firewall rules for omping's default group"
-            case f.NoQuerier() if not case.may_be_cluster_vlan(fact.vlan) or fact in self._unclear:
+            case NoQuerier() if not case.may_be_cluster_vlan(fact.vlan) or fact in self._unclear:
                 subject = "VLANs that have no querier and are not known to carry cluster traffic"
-            case f.NoQuerier() if fact.vlan in self._queried_vlans or self._floods:
+            case NoQuerier() if fact.vlan in self._queried_vlans or self._floods:
                 subject = "whether every device receives queries"
-            case f.TrunkLacks() if not any(map(case.may_be_cluster_vlan, fact.vlans)):
+            case TrunkLacks() if not any(map(case.may_be_cluster_vlan, fact.vlans)):
                 subject = "VLANs other than the cluster's"
-            case f.PortProblem() if not may_carry_cluster(case, fact.vlans):
+            case PortProblem() if not may_carry_cluster(case, fact.vlans):
                 subject = "VLANs other than the cluster's"
-            case f.PortProblem(restriction=f.PortRestriction.NOT_SWITCHING):
+            case PortProblem(restriction=PortRestriction.NOT_SWITCHING):
                 subject = "routed ports and SPAN destinations that are not known to lead to a cluster node"
-            case f.KernelSetting() if fact.name not in _EVALUATED_SETTINGS and fact.value:
+            case KernelSetting() if fact.name not in _EVALUATED_SETTINGS and fact.value:
                 subject = f"the kernel setting {fact.name}"
-            case f.Snooping(on=True, membership_s=float(membership_s)) if not self._knows_interval:
+            case Snooping(on=True, membership_s=float(membership_s)) if not self._knows_interval:
                 if membership_s <= _QUERY_INTERVAL_S:
                     subject = f"whether queries arrive within the membership interval of {membership_s:g} s"
         return subject
 
-    def _has_unusual_timers(self, fact: f.Fact) -> bool:
+    def _has_unusual_timers(self, fact: Fact) -> bool:
         """Return whether a querier's query interval exceeds the default Group Membership Interval."""
-        if isinstance(fact, f.QuerierSeen):
+        if isinstance(fact, QuerierSeen):
             interval_s = fact.interval_s
-        elif isinstance(fact, f.Snooping) and fact.querier:
+        elif isinstance(fact, Snooping) and fact.querier:
             interval_s = fact.query_interval_s
         else:
             return False
@@ -338,9 +346,9 @@ class _Symptoms:
         )
 
 
-def _concerns_only_multicast(fact: f.Fact) -> bool:
-    if isinstance(fact, f.PortProblem):
-        return fact.restriction in {f.PortRestriction.DROPS_IGMP, f.PortRestriction.DROPS_MULTICAST}
-    if isinstance(fact, f.ProbeFigures):
+def _concerns_only_multicast(fact: Fact) -> bool:
+    if isinstance(fact, PortProblem):
+        return fact.restriction in {PortRestriction.DROPS_IGMP, PortRestriction.DROPS_MULTICAST}
+    if isinstance(fact, ProbeFigures):
         return fact.cast is not AnswerCast.UNICAST
     return isinstance(fact, _MULTICAST_FACTS)

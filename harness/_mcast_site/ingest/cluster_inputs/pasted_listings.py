@@ -18,8 +18,8 @@ from dataclasses import dataclass, field, replace
 from _mcast.assumptions import AssumptionCode
 from _mcast.config.cluster import ClusterConfig
 from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
-from _mcast_site.facts import Fact
 from _mcast_site.facts.hosts import BridgeVlans, Interface
+from _mcast_site.facts.observation import Fact
 from _mcast_site.model.descriptions import INTERFACE
 from _mcast_site.model.names import source_device
 from ..bundles import Member

@@ -9,9 +9,10 @@ from itertools import islice
 from _mcast.assumptions import AssumptionTopic
 from _mcast.secrets import redact_lines
 from _mcast_site.diagnosis.topics.ports.restrictions import port_facts
-from _mcast_site.facts import Fact, Family, Place, Snooping
 from _mcast_site.facts.gaps import Gap, GapKind, Selection, SwitchSetting
+from _mcast_site.facts.observation import Fact, Place
 from _mcast_site.facts.ports import PortTable
+from _mcast_site.facts.snooping import Family, Snooping
 from _mcast_site.facts.switch_state import LastConfigured
 from _mcast_site.model.devices import Device, State
 from _mcast_site.model.switchports import switchports

@@ -9,20 +9,12 @@ from _mcast.config.cluster import ClusterConfig, Transport
 from _mcast.config.corosync_keys import ONLY_KNET
 from _mcast.net.addresses import try_parse
 from _mcast_site.diagnosis.corosync_settings import corosync_settings
-from _mcast_site.facts import (
-    Fact,
-    Family,
-    HostAddress,
-    InterfaceMtu,
-    Place,
-    Snooping,
-    TaggedBridge,
-    TotemSettings,
-    TunnelGroup,
-)
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.cluster import TotemSettings
+from _mcast_site.facts.host_multicast import HostAddress, InterfaceMtu, TunnelGroup
 from _mcast_site.facts.hosts import ConfiguredInterface
-from _mcast_site.facts.snooping import FailedQuerierHook
+from _mcast_site.facts.observation import Fact, Place
+from _mcast_site.facts.snooping import FailedQuerierHook, Family, Snooping, TaggedBridge
 from _mcast_site.facts.traffic import ClusterLayout, ConfiguredLink, ConfiguredNode, RejectedSetting
 from _mcast_site.model.devices import Bridge, Device, RoutedInterface, State, Value
 from _mcast_site.model.host_settings.table import BOND_MODES

@@ -8,8 +8,8 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from _mcast_site.facts import Place
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Place
 from _mcast_site.model.devices import State
 from ..outputs.base.log_lines import is_log_line
 from ..outputs.base.output_format import Block

@@ -11,9 +11,9 @@ from typing import IO
 import webencodings
 
 from _mcast.secrets import redact_journal, redact_lines
-from _mcast_site.facts import Place
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.identities import AdapterNamed
+from _mcast_site.facts.observation import Place
 from .base.journal_json import TIMESTAMP_FIELD
 from .base.output_format import Block, OutputFormat
 from .base.parsed_output import OutputSection, ParsedOutput

@@ -15,9 +15,13 @@ from itertools import pairwise
 
 from _mcast.secrets import redact
 from _mcast.terminal import replace_unprintable
-from _mcast_site.facts import HostAddress, HostFilter, PeerSilent, Place, ProbeFigures
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_filters import HostFilter
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.patterns import ProbeFigures
+from _mcast_site.facts.probes import PeerSilent
 from . import embedded_configs
 from .base.commands import is_unknown_command, normalise_command
 from .base.output_format import Block, OutputFormat, ParseContext, build_prefilter

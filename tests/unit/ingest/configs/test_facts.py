@@ -3,7 +3,7 @@
 import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose
-from _mcast_site.facts import Snooping
+from _mcast_site.facts.snooping import Snooping
 from _mcast_site.ingest.outputs.read import read
 
 CONFIGURATION = """hostname access-1

@@ -4,9 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from _mcast_site.facts import Family, HostAddress, ProbeFigures, Snooping, TotemSettings
+from _mcast_site.facts.cluster import TotemSettings
 from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.host_multicast import HostAddress
+from _mcast_site.facts.patterns import ProbeFigures
 from _mcast_site.facts.ports import PortTable
+from _mcast_site.facts.snooping import Family, Snooping
 from _mcast_site.ingest.configs.facts import facts
 from _mcast_site.ingest.configs.read import read as read_configuration
 from _mcast_site.ingest.outputs.read import read

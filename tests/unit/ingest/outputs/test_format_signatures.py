@@ -5,7 +5,7 @@ import textwrap
 import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose
-from _mcast_site.facts import Members, RouterPorts, Snooping
+from _mcast_site.facts.snooping import Members, RouterPorts, Snooping
 from _mcast_site.ingest.outputs.read import read
 
 LLDP = """\

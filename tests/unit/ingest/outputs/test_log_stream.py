@@ -5,10 +5,10 @@ from io import BytesIO
 
 import pytest
 
-from _mcast_site.facts import HostFilter
-from _mcast_site.facts.event_kinds import LineOrder
+from _mcast_site.facts.event_kinds import EventKind, LineOrder
 from _mcast_site.facts.gaps import GapKind
-from _mcast_site.facts.logs import EventKind, NodeLog
+from _mcast_site.facts.host_filters import HostFilter
+from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.switch_state import SwitchLog
 from _mcast_site.ingest.outputs import log_stream
 from _mcast_site.ingest.outputs.cluster.logs import recorder

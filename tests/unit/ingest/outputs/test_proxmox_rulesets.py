@@ -8,8 +8,8 @@ from _mcast.net.protocols.firewall.outcomes import outcome
 from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.firewall.pasted import nft_tables
 from _mcast.net.protocols.firewall.ruleset import Ruleset
-from _mcast_site.facts import HostFilter
 from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.host_filters import HostFilter
 from _mcast_site.ingest.outputs.read import read
 
 DATAGRAM = Packet(

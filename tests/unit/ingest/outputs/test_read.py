@@ -10,17 +10,10 @@ from hypothesis import strategies as st
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast_site.diagnosis.conclusion import conclusion
 from _mcast_site.diagnosis.diagnose import diagnose
-from _mcast_site.facts import (
-    Family,
-    Filtered,
-    HostFilter,
-    NoQuerier,
-    NothingHeard,
-    PeerSilent,
-    ProbeFigures,
-    QuerierSeen,
-    Snooping,
-)
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.patterns import ProbeFigures
+from _mcast_site.facts.probes import NothingHeard, PeerSilent
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping
 from _mcast_site.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
 from _mcast_site.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
 from _mcast_site.ingest.outputs.read import FORMATS, read, resolve_omping_hosts

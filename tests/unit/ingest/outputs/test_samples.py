@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose, verdict
-from _mcast_site.facts import HostAddress, NoQuerier, RouterPorts
+from _mcast_site.facts.host_multicast import HostAddress
+from _mcast_site.facts.snooping import NoQuerier, RouterPorts
 from _mcast_site.ingest.outputs.read import read
 
 HERE = Path(__file__).parent

@@ -9,7 +9,7 @@ from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
 from _mcast_site.diagnosis.incidents.current_state import latest_status
-from _mcast_site.facts import ClusterLink, ClusterSeen
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen
 from _mcast_site.facts.names import join_names
 
 

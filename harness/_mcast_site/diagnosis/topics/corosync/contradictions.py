@@ -7,11 +7,12 @@ from dataclasses import replace
 
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.current_state import SAME_STATE_S, latest_status
-from _mcast_site.facts import ClusterLink, ClusterSeen, Fact, TotemSettings
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, TotemSettings
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.hosts import CorosyncSettings, KnetLink
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.pacemaker import PacemakerView
 from ..vrrp.state import inoperable_routers
 

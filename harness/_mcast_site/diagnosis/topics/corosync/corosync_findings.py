@@ -13,9 +13,10 @@ from _mcast_site.diagnosis.findings import RuleFinding, make_finding
 from _mcast_site.diagnosis.graded_findings import Graded, shell
 from _mcast_site.diagnosis.review.health import shows_all_members
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import ClusterLink, ClusterSeen, Fact, GroupJoined
 from _mcast_site.facts.canonical import is_loopback, parse_ip_address
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen
 from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.host_multicast import GroupJoined
 from _mcast_site.facts.hosts import (
     CorosyncSettings,
     CorosyncUnreachable,
@@ -24,6 +25,7 @@ from _mcast_site.facts.hosts import (
     QuorumDevice,
 )
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.text import name_node
 from _mcast_site.facts.traffic import QNETD_PORT, CorosyncVersion, NameAddress
 from ..hosts.host_paths import ClusterStatus, is_stopped, stopped_units

@@ -9,8 +9,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from _mcast_site.diagnosis.traffic import Traffic, find_traffic
-from _mcast_site.facts import ClusterLink, Fact
+from _mcast_site.facts.cluster import ClusterLink
 from _mcast_site.facts.hosts import KnetLink
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.traffic import BY_POSITION, ReachablePeers
 
 

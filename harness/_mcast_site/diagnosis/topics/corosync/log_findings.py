@@ -15,14 +15,15 @@ from _mcast_site.diagnosis.incidents.timeline import FLAP_WINDOW_S
 from _mcast_site.diagnosis.incidents.tracker import HOST_RESET, REFORMATION_WINDOW_S
 from _mcast_site.diagnosis.incidents.types import Incident, LinkOutage, Scope, Timeline
 from _mcast_site.diagnosis.rule_types import Find
-from _mcast_site.facts import HostAddress
 from _mcast_site.facts.event_kinds import (
     NO_OWN_NODE,
     NO_USABLE_NODE,
     OTHER_CONFIG_VERSION,
     UNRESOLVED_ADDRESS,
+    EventKind,
 )
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.host_multicast import HostAddress
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import format_duration, name_node, name_nodes
 from _mcast_site.facts.traffic import RunningDaemons
 from ..hosts.host_paths import ring_paths

@@ -17,9 +17,10 @@ from _mcast.net.protocols.firewall.rules import FirewallRule, RuleAction
 from _mcast.secrets import redact
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
-from _mcast_site.facts import Family, Filtered, HostFilter
 from _mcast_site.facts.firewall import FirewallRules, FirewallZone
+from _mcast_site.facts.host_filters import Filtered, HostFilter
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.snooping import Family
 from _mcast_site.model.firewall import Table
 from _mcast_site.model.openings import (
     ADDRESS_RESOLUTION,

@@ -17,12 +17,15 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
 from _mcast_site.diagnosis.flow_inference import application_ports
 from _mcast_site.diagnosis.rule_types import Find
-from _mcast_site.facts import Family, Filtered, HostAddress, InterfaceMtu, KernelSetting, Totem
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.cluster import Totem
 from _mcast_site.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_filters import Filtered
+from _mcast_site.facts.host_multicast import HostAddress, InterfaceMtu, KernelSetting
 from _mcast_site.facts.hosts import UdpSocket
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.snooping import Family
 from _mcast_site.facts.traffic import COROSYNC_PORT, QNETD_PORT
 from ..hosts.host_paths import ConnectionHealth, cluster_paths
 from ..hosts.host_state import host_states

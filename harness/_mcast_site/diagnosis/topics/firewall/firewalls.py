@@ -16,18 +16,12 @@ from _mcast.net.protocols.firewall.outcomes import Extent, TooManyRulesError
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast_site.diagnosis.cluster_location import network_of
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import (
-    Family,
-    Filtered,
-    HostAddress,
-    HostFilter,
-    Origin,
-    ProbeFigures,
-    QuerierSeen,
-    Snooping,
-)
 from _mcast_site.facts.canonical import parse_ip_address
 from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.host_filters import Filtered, HostFilter, Origin
+from _mcast_site.facts.host_multicast import HostAddress
+from _mcast_site.facts.patterns import ProbeFigures
+from _mcast_site.facts.snooping import Family, QuerierSeen, Snooping
 from _mcast_site.model.flows import FlowOrigin
 from ..hosts.endpoints import flow_endpoints
 from .flows import DEFAULT_FLOWS, HostFlow, cluster_interfaces

@@ -12,8 +12,11 @@ from _mcast.config.corosync_flows import default_port, message_flow, token_flow
 from _mcast.net.protocols.firewall.packet import ConntrackState
 from _mcast_site.diagnosis.cluster_location import cluster_host_addresses, network_of
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import ClusterLink, Family, Filtered, HostAddress, HostFilter
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.cluster import ClusterLink
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.host_multicast import HostAddress
+from _mcast_site.facts.snooping import Family
 from _mcast_site.facts.traffic import COROSYNC_PORT, ConfiguredLink
 from _mcast_site.model.hosts import is_for_guests
 from ..hosts.endpoints import Endpoint, flow_endpoints

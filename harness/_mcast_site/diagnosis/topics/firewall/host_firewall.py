@@ -31,8 +31,8 @@ from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.net.wire.membership import Address
 from _mcast.secrets import redact
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import Origin
 from _mcast_site.facts.firewall import FRONT_ENDS, AddressSet, FirewallRules
+from _mcast_site.facts.host_filters import Origin
 from _mcast_site.model.firewall import PORT_FIELDS, Table, tested_ranges
 from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 

@@ -12,7 +12,7 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import Graded, by_health, shell
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import ClusterLink, Fact, Totem
+from _mcast_site.facts.cluster import ClusterLink, Totem
 from _mcast_site.facts.hosts import (
     ConfiguredInterface,
     CorosyncSettings,
@@ -23,6 +23,7 @@ from _mcast_site.facts.hosts import (
     RoutingRule,
 )
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from .configured_state import missing_adapters
 from .host_paths import (
     ClusterPath,

@@ -13,9 +13,9 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import Check, Graded, by_health, shell
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import Fact
 from _mcast_site.facts.hosts import UNKNOWN_BOND_MODE, ConfiguredInterface, Interface
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.model.vlan_ranges import format_ranges
 from .host_paths import cluster_paths
 from .host_state import HostFacts, host_states

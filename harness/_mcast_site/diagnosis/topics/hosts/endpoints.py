@@ -9,11 +9,10 @@ from ipaddress import ip_address, ip_network
 
 from _mcast_site.diagnosis.cluster_location import network_of
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import HostAddress
 from _mcast_site.facts.canonical import parse_ip_address
 from _mcast_site.facts.firewall import FirewallRules
 from _mcast_site.facts.flows import EmptyCapture, MembershipList, MulticastRoute
-from _mcast_site.facts.host_multicast import GroupCaptured
+from _mcast_site.facts.host_multicast import GroupCaptured, HostAddress
 from _mcast_site.facts.hosts import RouteTable, UdpSocket
 from _mcast_site.model.flows import Flow, FlowOrigin
 from .host_state import HostFacts, host_states

@@ -12,8 +12,9 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import Graded, shell
 from _mcast_site.diagnosis.rule_types import Find, Weight
-from _mcast_site.facts import HostAddress, HostFilter
 from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.host_filters import HostFilter
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import RouteLookup
 from .host_paths import has_known_path
 from .host_state import host_states

@@ -11,8 +11,9 @@ from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.cluster_location import Address
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.current_state import awaits_new_ring
-from _mcast_site.facts import ClusterLink, ClusterSeen, HostAddress
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import (
     CorosyncUnreachable,
     Interface,

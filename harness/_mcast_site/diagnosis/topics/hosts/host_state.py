@@ -11,8 +11,8 @@ from typing import TypeVar
 from _mcast.config.etc_hosts import effective_entries
 from _mcast_site.diagnosis.cluster_location import Address
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import Fact, HostAddress, KernelSetting
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.host_multicast import HostAddress, KernelSetting
 from _mcast_site.facts.hosts import (
     Bond,
     BridgePort,
@@ -24,6 +24,7 @@ from _mcast_site.facts.hosts import (
     RouteTable,
     RoutingRule,
 )
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.traffic import NameAddress
 from _mcast_site.model.hosts import HostNetwork
 

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from ipaddress import ip_interface
 
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import Fact
 from _mcast_site.facts.hosts import ConfiguredInterface, Interface, Neighbour
 from _mcast_site.facts.identities import AdapterNamed, LearnedAddress, SwitchMacEntry
+from _mcast_site.facts.observation import Fact
 from _mcast_site.model.hosts import is_for_guests
 from .host_state import HostFacts, host_states
 

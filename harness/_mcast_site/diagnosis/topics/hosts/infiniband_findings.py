@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
-from _mcast_site.facts import HostAddress, InterfaceMtu, TotemSettings
+from _mcast_site.facts.cluster import TotemSettings
+from _mcast_site.facts.host_multicast import HostAddress, InterfaceMtu
 from _mcast_site.facts.names import join_names
 from _mcast_site.model.infiniband import (
     MAX_MULTICAST_MTU,

@@ -16,17 +16,10 @@ from _mcast_site.diagnosis.incidents.current_state import ends_with_shutdown, is
 from _mcast_site.diagnosis.incidents.scope import is_deliberate_fencing
 from _mcast_site.diagnosis.incidents.types import Incident, Scope
 from _mcast_site.diagnosis.rule_types import Find, Weight
-from _mcast_site.facts import ClusterSeen
 from _mcast_site.facts.canonical import is_loopback
-from _mcast_site.facts.event_kinds import HOST_EVENTS, NO_USABLE_NODE
-from _mcast_site.facts.logs import (
-    EventKind,
-    LogEvent,
-    SuspendedCorosync,
-    VrrpMasters,
-    VrrpSoleSender,
-    classify_event,
-)
+from _mcast_site.facts.cluster import ClusterSeen
+from _mcast_site.facts.event_kinds import HOST_EVENTS, NO_USABLE_NODE, EventKind
+from _mcast_site.facts.logs import LogEvent, SuspendedCorosync, VrrpMasters, VrrpSoleSender, classify_event
 from _mcast_site.facts.text import name_node, name_nodes
 from _mcast_site.facts.traffic import NameAddress
 from ..corosync.log_findings import (

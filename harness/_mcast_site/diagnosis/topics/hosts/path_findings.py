@@ -11,9 +11,9 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import Graded, by_health, shell
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import Fact
 from _mcast_site.facts.hosts import Bond, BridgeVlans, Interface, LinkMode
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from .host_paths import ClusterPath, ConnectionHealth, cluster_paths, ring_paths
 from .host_state import HostFacts, host_states
 

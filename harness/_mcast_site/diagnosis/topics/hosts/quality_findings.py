@@ -16,7 +16,7 @@ from _mcast_site.diagnosis.findings import RuleFinding, make_finding
 from _mcast_site.diagnosis.graded_findings import Graded, shell
 from _mcast_site.diagnosis.incidents.types import LinkOutage
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import ClusterSeen, Fact, Pinged, TotemSettings
+from _mcast_site.facts.cluster import ClusterSeen, TotemSettings
 from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.hosts import (
     BacklogCounters,
@@ -31,6 +31,8 @@ from _mcast_site.facts.hosts import (
     UdpSocket,
 )
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.probes import Pinged
 from _mcast_site.facts.traffic import COROSYNC_PORT, MAX_KNET_OVERHEAD
 from ..corosync.log_findings import cite, events_of, find_flapping_carriers
 from .host_paths import ClusterPath, cluster_paths, ring_paths

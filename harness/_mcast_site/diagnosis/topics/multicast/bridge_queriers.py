@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from _mcast_site.diagnosis.cluster_location import cluster_host_addresses
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import Snooping
-from _mcast_site.facts.snooping import FailedQuerierHook
+from _mcast_site.facts.snooping import FailedQuerierHook, Snooping
 from ..hosts.host_paths import ring_paths
 
 

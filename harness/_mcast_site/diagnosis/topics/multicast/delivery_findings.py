@@ -10,10 +10,13 @@ from _mcast_site.diagnosis.findings import (
     format_transition_time,
     make_finding,
 )
-from _mcast_site.facts import Fact, Family, GroupJoined, Pinged
 from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.host_multicast import GroupJoined
 from _mcast_site.facts.logs import LogEvent
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.patterns import EXPIRY_RANGE_S, NEGLIGIBLE_LOSS, LossShape
+from _mcast_site.facts.probes import Pinged
+from _mcast_site.facts.snooping import Family
 from _mcast_site.facts.traffic import QueriesUnanswered
 from ..corosync.cluster_findings import find_isolated_nodes
 from ..corosync.log_findings import cite, events_of

@@ -13,11 +13,12 @@ from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.flow_inference import LINK_LOCAL, WILDCARDS, application_ports, is_group
 from _mcast_site.diagnosis.graded_findings import Check, Graded, shell
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import Fact, GroupJoined, HostAddress
 from _mcast_site.facts.canonical import parse_ip_address
 from _mcast_site.facts.flows import MembershipList, MulticastRoute
+from _mcast_site.facts.host_multicast import GroupJoined, HostAddress
 from _mcast_site.facts.hosts import RouteLookup, UdpSocket
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.model.flows import FlowOrigin
 from ..firewall.host_firewall import host_firewalls
 from ..hosts.endpoints import Endpoint, flow_endpoints

@@ -9,29 +9,23 @@ from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
-from _mcast_site.facts import (
-    ClusterLink,
-    ClusterSeen,
-    Fact,
-    Filtered,
+from _mcast_site.facts.canonical import is_loopback
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.host_multicast import (
     GroupArrived,
     GroupJoined,
     HostAddress,
-    HostFilter,
     InterfaceMtu,
     JoinRefused,
     KernelSetting,
-    NothingHeard,
-    Pinged,
-    ProbeFigures,
     ReversePathDrops,
-    Totem,
-    TotemLogged,
-    TotemSettings,
     TunnelGroup,
 )
-from _mcast_site.facts.canonical import is_loopback
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.patterns import ProbeFigures
+from _mcast_site.facts.probes import NothingHeard, Pinged
 from ..firewall.firewall_advice import with_advice
 from ..firewall.firewalls import drops_cluster_traffic, host_filters, is_superseded
 from ..firewall.flows import cluster_interfaces

@@ -18,7 +18,6 @@ from _mcast_site.diagnosis.findings import (
     format_transition_time,
     make_finding,
 )
-from _mcast_site.facts import NothingHeard, ProbeFigures
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.patterns import (
     DOMINANT_LOSS_RATIO,
@@ -27,7 +26,9 @@ from _mcast_site.facts.patterns import (
     MINOR_LOSS,
     NEGLIGIBLE_LOSS,
     LossShape,
+    ProbeFigures,
 )
+from _mcast_site.facts.probes import NothingHeard
 
 _SSM = IPv4Network("232.0.0.0/8")
 _LOCAL = IPv4Network("224.0.0.0/24")

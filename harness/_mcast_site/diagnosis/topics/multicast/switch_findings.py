@@ -8,19 +8,10 @@ from _mcast_site.diagnosis.cluster_ports import ClusterPorts
 from _mcast_site.diagnosis.fact_index import FactIndex, is_unspecified_address
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
 from _mcast_site.diagnosis.incidents.current_state import starved_nodes
-from _mcast_site.facts import (
-    GroupFlooded,
-    GroupReported,
-    InterfaceMtu,
-    Members,
-    QuerierSeen,
-    RouterPorts,
-    Snooping,
-    TableOverflow,
-    TrunkLacks,
-)
+from _mcast_site.facts.host_multicast import GroupFlooded, GroupReported, InterfaceMtu
 from _mcast_site.facts.names import join_names
-from _mcast_site.facts.snooping import in_vlan
+from _mcast_site.facts.port_settings import TrunkLacks
+from _mcast_site.facts.snooping import Members, QuerierSeen, RouterPorts, Snooping, TableOverflow, in_vlan
 from ..hosts.host_paths import cluster_paths, has_known_path
 from .bridge_queriers import failed_ring_hooks, queries_cluster
 from .probe_findings import is_link_local_alias

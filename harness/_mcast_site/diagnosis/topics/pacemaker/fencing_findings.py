@@ -17,8 +17,9 @@ from _mcast_site.facts.event_kinds import (
     FENCING_FAILED,
     QDEVICE_DISTRUSTED,
     SURVIVED_FENCING,
+    EventKind,
 )
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import name_node, name_nodes
 from ..corosync.log_findings import Findings, describe, events_of, site_of, when
 

@@ -11,8 +11,8 @@ from _mcast_site.diagnosis.incidents.switch_clock import NEAR_S, TOLERANCE_S
 from _mcast_site.diagnosis.incidents.switch_evidence import SwitchEvidence, switch_evidence
 from _mcast_site.diagnosis.incidents.switch_triggers import switch_views
 from _mcast_site.diagnosis.incidents.types import Incident
-from _mcast_site.facts import Fact
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.switch_state import PortState, SwitchEvent, SwitchEventKind
 from ..hosts.quality_findings import counter_weight
 from .status_findings import FailedPort, failed_ports, has_carrier

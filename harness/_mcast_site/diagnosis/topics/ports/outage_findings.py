@@ -25,9 +25,9 @@ from _mcast_site.diagnosis.incidents.switch_evidence import SwitchEvidence, Used
 from _mcast_site.diagnosis.incidents.switch_triggers import PortOutage, ran_throughout, switch_views
 from _mcast_site.diagnosis.incidents.types import Incident
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import Fact
 from _mcast_site.facts.event_kinds import FENCING_EVENTS
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.switch_state import PortState, SwitchEvent
 from _mcast_site.facts.text import format_duration
 from _mcast_site.model.port_index import member_vlans

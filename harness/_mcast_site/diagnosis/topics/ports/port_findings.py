@@ -14,20 +14,13 @@ from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.cluster_ports import Attachment, ClusterPorts, may_carry, untagged
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
-from _mcast_site.facts import (
-    Family,
-    PortProblem,
-    PortRestriction,
-    QuerierSeen,
-    Snooping,
-    TaggedBridge,
-    TotemSettings,
-    TrunkLacks,
-)
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.cluster import TotemSettings
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.patterns import EXPIRY_RANGE_S
+from _mcast_site.facts.port_settings import PortProblem, PortRestriction, TrunkLacks
+from _mcast_site.facts.snooping import Family, QuerierSeen, Snooping, TaggedBridge
 from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.names import match_port_name
 from _mcast_site.model.port_index import member_vlans, untagged_vlan, vlan_set

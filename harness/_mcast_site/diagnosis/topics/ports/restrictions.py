@@ -11,7 +11,14 @@ from _mcast.config.acl_conditions import address_range
 from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from _mcast.secrets import redact
-from _mcast_site.facts import DescribedPort, DescribedPorts, Fact, PortProblem, PortRestriction, TrunkLacks
+from _mcast_site.facts.observation import Fact
+from _mcast_site.facts.port_settings import (
+    DescribedPort,
+    DescribedPorts,
+    PortProblem,
+    PortRestriction,
+    TrunkLacks,
+)
 from _mcast_site.facts.ports import PortTable
 from _mcast_site.model.access_lists import MULTICAST, denied_groups, denies
 from _mcast_site.model.devices import AclEntry, Device, Port

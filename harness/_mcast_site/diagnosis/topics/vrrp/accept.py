@@ -15,9 +15,9 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import Graded
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts import Pinged
 from _mcast_site.facts.canonical import parse_ip_address
 from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.probes import Pinged
 from _mcast_site.facts.traffic import VrrpNoAccept
 from ..firewall.flows import HostFlow, Purpose
 from ..firewall.host_firewall import Drop, host_firewalls

@@ -7,8 +7,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.hosts import ServiceState
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.text import name_nodes
 from _mcast_site.facts.traffic import VrrpInUse

@@ -9,10 +9,11 @@ from ipaddress import ip_interface, ip_network
 from _mcast.net.addresses import try_parse
 from _mcast_site.diagnosis.cluster_location import Address
 from _mcast_site.diagnosis.fact_index import FactIndex
-from _mcast_site.facts import HostAddress
 from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import ServiceState
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.traffic import RunningDaemons, VrrpInUse
 from ..hosts.host_state import Prefix, host_states
 

@@ -12,7 +12,7 @@ from ipaddress import IPv4Network, IPv6Network, ip_interface, ip_network
 from itertools import groupby
 
 from _mcast_site.diagnosis.topics.hosts.host_state import HostFacts
-from _mcast_site.facts import KernelSetting
+from _mcast_site.facts.host_multicast import KernelSetting
 from _mcast_site.facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
 from _mcast_site.ingest.outputs.base.records import Record, number_of, text_of
 from _mcast_site.ingest.outputs.base.text import Line

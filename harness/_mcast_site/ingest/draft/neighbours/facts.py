@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from _mcast_site.facts import Place
+from _mcast_site.facts.observation import Place
 from _mcast_site.facts.traffic import LldpNeighbour
 from _mcast_site.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
 from _mcast_site.ingest.outputs.base.text import Line

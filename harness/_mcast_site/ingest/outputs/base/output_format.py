@@ -7,8 +7,8 @@ from functools import lru_cache
 from itertools import pairwise
 
 from _mcast.net.addresses import try_parse
-from _mcast_site.facts import Fact, Place
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Fact, Place
 from .text import Line
 
 NEVER = r"(?!)"

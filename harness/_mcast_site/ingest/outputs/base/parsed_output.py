@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass, field
 
-from _mcast_site.facts import Fact
 from _mcast_site.facts.gaps import Gap
 from _mcast_site.facts.log_context import LogContext
+from _mcast_site.facts.observation import Fact
 from .text import Line
 
 

@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from _mcast_site.facts import Place
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Place
 from .commands import normalise_command
 from .text import Line, Prompt, parse_prompt
 

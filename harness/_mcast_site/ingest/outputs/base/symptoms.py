@@ -8,8 +8,8 @@ exempts it.
 import re
 from collections.abc import Container, Iterable, Iterator
 
-from _mcast_site.facts import Place
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Place
 from .log_lines import is_log_line, is_routine
 from .text import Line
 

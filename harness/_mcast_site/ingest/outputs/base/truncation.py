@@ -3,8 +3,8 @@
 import re
 from collections.abc import Container, Iterator, Sequence
 
-from _mcast_site.facts import Place
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.observation import Place
 from .symptoms import is_prose
 from .text import Line, parse_heading, parse_prompt
 

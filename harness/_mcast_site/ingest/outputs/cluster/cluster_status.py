@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 
 from _mcast_site.diagnosis.corosync_settings import corosync_settings
-from _mcast_site.facts import ClusterLink, ClusterSeen, TotemSettings
 from _mcast_site.facts.canonical import is_loopback
+from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, TotemSettings
 from _mcast_site.facts.gaps import GapKind
 from _mcast_site.facts.hosts import QuorumDevice, ServiceState
 from _mcast_site.facts.names import join_names

@@ -6,8 +6,8 @@ The formats follow corosync 2.4 to 3.1 and corosync-qdevice 3.0.
 import re
 from collections.abc import Mapping
 
-from _mcast_site.facts import Place
 from _mcast_site.facts.hosts import CorosyncUnreachable, KnetLink, QuorumDevice, TotemCounters
+from _mcast_site.facts.observation import Place
 from _mcast_site.facts.traffic import CorosyncVersion
 from ..base.output_format import ParseContext, define_format
 from ..base.records import number_of

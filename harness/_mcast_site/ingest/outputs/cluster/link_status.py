@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from _mcast_site.facts import ClusterLink, TotemSettings
+from _mcast_site.facts.cluster import ClusterLink, TotemSettings
 from _mcast_site.facts.gaps import GapKind
 from _mcast_site.facts.hosts import KnetLink
 from _mcast_site.facts.traffic import BY_POSITION, ReachablePeers

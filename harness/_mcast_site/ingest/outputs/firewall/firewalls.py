@@ -17,9 +17,10 @@ from _mcast.net.protocols.firewall.rules import FirewallRule
 from _mcast_site.diagnosis.topics.firewall.firewalls import make_filter
 from _mcast_site.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
 from _mcast_site.diagnosis.topics.firewall.host_firewall import HostFirewalls
-from _mcast_site.facts import Family, Filtered, HostFilter, Origin
 from _mcast_site.facts.firewall import AddressSet, FirewallRules
 from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.host_filters import Filtered, HostFilter, Origin
+from _mcast_site.facts.snooping import Family
 from _mcast_site.model.firewall import (
     IP_TOOLS,
     PORT_FIELDS,

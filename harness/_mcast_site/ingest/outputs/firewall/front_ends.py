@@ -8,9 +8,10 @@ except mDNS and UPnP.
 import re
 from collections.abc import Iterable
 
-from _mcast_site.facts import Family, Filtered
 from _mcast_site.facts.firewall import FirewallRules, FirewallZone
 from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.host_filters import Filtered
+from _mcast_site.facts.snooping import Family
 from _mcast_site.model.firewall import ListedRule, Listing
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line

@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from _mcast_site.facts import Place
 from _mcast_site.facts.gaps import GapKind
 from _mcast_site.facts.hosts import UNKNOWN_BOND_MODE, Bond, BondMember, InterfaceCounters, LinkMode, Queue
+from _mcast_site.facts.observation import Place
 from ..base.output_format import ParseContext, define_format, parse_int
 from ..base.records import Record, child, number_of, text_of
 from ..base.symptoms import is_alarming, is_prose

@@ -8,7 +8,7 @@ locate a cluster.
 import re
 from collections.abc import Iterator
 
-from _mcast_site.facts import HostAddress
+from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import Interface, LinkMode
 from ..base.output_format import OutputFormat, ParseContext, define_format
 from ..base.text import Line

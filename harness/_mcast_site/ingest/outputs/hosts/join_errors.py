@@ -8,7 +8,7 @@ mention a join, or be part of a stack trace that does.
 import re
 from collections.abc import Sequence
 
-from _mcast_site.facts import JoinRefused
+from _mcast_site.facts.host_multicast import JoinRefused
 from _mcast_site.facts.hosts import GroupUnroutable
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line

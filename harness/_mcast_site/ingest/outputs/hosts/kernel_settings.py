@@ -6,8 +6,9 @@ recognised but produce no facts.
 
 import re
 
-from _mcast_site.facts import Family, KernelSetting, Snooping
+from _mcast_site.facts.host_multicast import KernelSetting
 from _mcast_site.facts.hosts import CAPACITY_SETTINGS
+from _mcast_site.facts.snooping import Family, Snooping
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

@@ -8,8 +8,10 @@ from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
 
 from _mcast.net.addresses import try_parse
-from _mcast_site.facts import Family, HostAddress, InterfaceMtu, Place, Snooping, TunnelGroup
+from _mcast_site.facts.host_multicast import HostAddress, InterfaceMtu, TunnelGroup
 from _mcast_site.facts.hosts import Bond, BondMember, BridgePort, BridgeVlans, Interface, InterfaceCounters
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.snooping import Family, Snooping
 from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
 from ..base.output_format import ParseContext, define_format
 from ..base.records import Record, child, number_of

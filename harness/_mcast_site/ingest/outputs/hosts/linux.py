@@ -8,7 +8,8 @@ import json
 import re
 from collections.abc import Iterable, Sequence
 
-from _mcast_site.facts import Members, Place, RouterPorts, TableOverflow
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.snooping import Members, RouterPorts, TableOverflow
 from ..base.output_format import OutputFormat, ParseContext, define_format
 from ..base.records import Record, records
 from . import adapters, links, routing, system

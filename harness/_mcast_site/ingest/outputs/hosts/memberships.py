@@ -10,9 +10,9 @@ from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
 from _mcast_site.diagnosis.flow_inference import LINK_LOCAL
-from _mcast_site.facts import GroupJoined
 from _mcast_site.facts.canonical import parse_ip_address
 from _mcast_site.facts.flows import MembershipList
+from _mcast_site.facts.host_multicast import GroupJoined
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

@@ -8,9 +8,10 @@ import re
 from dataclasses import replace
 
 from _mcast.net.sockets.udp_table import parse_udp_row
-from _mcast_site.facts import Place, ReversePathDrops
 from _mcast_site.facts.gaps import Gap, GapKind
+from _mcast_site.facts.host_multicast import ReversePathDrops
 from _mcast_site.facts.hosts import BacklogCounters, UdpCounters, UdpSocket
+from _mcast_site.facts.observation import Place
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

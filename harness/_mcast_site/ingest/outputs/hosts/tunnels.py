@@ -6,7 +6,7 @@ a multicast group, all flooded cluster traffic depends on multicast in the under
 
 import re
 
-from _mcast_site.facts import TunnelGroup
+from _mcast_site.facts.host_multicast import TunnelGroup
 from _mcast_site.facts.identities import LearnedAddress
 from ..base.networks import is_group
 from ..base.output_format import ParseContext, define_format

@@ -7,7 +7,8 @@ wording of earlier versions is also accepted.
 import re
 from dataclasses import replace
 
-from _mcast_site.facts import Family, GroupArrived, GroupFlooded, GroupJoined, NoQuerier, QuerierSeen
+from _mcast_site.facts.host_multicast import GroupArrived, GroupFlooded, GroupJoined
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
 from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line
 

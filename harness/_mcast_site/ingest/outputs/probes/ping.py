@@ -3,7 +3,7 @@
 import re
 from dataclasses import replace
 
-from _mcast_site.facts import Pinged
+from _mcast_site.facts.probes import Pinged
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

@@ -26,7 +26,10 @@ from _mcast.net.protocols.probes.output_lines import (
     WaitingForPeer,
 )
 from _mcast_site.diagnosis.tally import SequenceTracker
-from _mcast_site.facts import HostAddress, NothingHeard, PeerSilent, Place, ProbeFigures
+from _mcast_site.facts.host_multicast import HostAddress
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.patterns import ProbeFigures
+from _mcast_site.facts.probes import NothingHeard, PeerSilent
 from ..base.output_format import Block, OutputFormat, ParseContext, parse_float
 from ..base.text import Line
 from .omping_boundaries import find_output_starts

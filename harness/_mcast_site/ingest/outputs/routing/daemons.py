@@ -8,7 +8,7 @@ import json
 import re
 from typing import TypeGuard
 
-from _mcast_site.facts import Family, Members, QuerierSeen
+from _mcast_site.facts.snooping import Family, Members, QuerierSeen
 from ..base.output_format import ADDRESS, ParseContext, define_format, parse_float, parse_int, vlan_of
 from ..base.records import Record, records
 from ..base.text import Line

@@ -6,7 +6,8 @@ The formats follow the golden outputs of Cisco's genieparser for IOS, IOS-XE, IO
 
 import re
 
-from _mcast_site.facts import GroupJoined, GroupReported, Members
+from _mcast_site.facts.host_multicast import GroupJoined, GroupReported
+from _mcast_site.facts.snooping import Members
 from ..base.output_format import ADDRESS, IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format, vlan_of
 from ..base.text import Line
 

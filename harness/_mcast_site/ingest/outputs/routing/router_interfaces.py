@@ -7,7 +7,8 @@ Vlan30 is taken to be in VLAN 30.
 import re
 from dataclasses import dataclass
 
-from _mcast_site.facts import Family, GroupJoined, QuerierSeen, Snooping
+from _mcast_site.facts.host_multicast import GroupJoined
+from _mcast_site.facts.snooping import Family, QuerierSeen, Snooping
 from ..base.output_format import (
     ADDRESS,
     IGMP_COMMAND,

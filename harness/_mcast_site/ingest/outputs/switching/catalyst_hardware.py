@@ -7,7 +7,7 @@ first lines and the port lists vary between releases.
 import re
 from dataclasses import dataclass, field
 
-from _mcast_site.facts import Family, Members, RouterPorts, Snooping
+from _mcast_site.facts.snooping import Family, Members, RouterPorts, Snooping
 from ..base.output_format import IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format
 from ..base.text import Line
 

@@ -12,16 +12,9 @@ treated as empty.
 import re
 from dataclasses import replace
 
-from _mcast_site.facts import (
-    Family,
-    GroupReported,
-    Members,
-    NoQuerier,
-    Place,
-    QuerierSeen,
-    RouterPorts,
-    Snooping,
-)
+from _mcast_site.facts.host_multicast import GroupReported
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.snooping import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import ADDRESS, IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format
 from ..base.text import Line
 

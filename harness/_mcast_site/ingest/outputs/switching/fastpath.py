@@ -7,7 +7,7 @@ separated by dots. The querier line is absent if no querier was ever seen.
 
 import re
 
-from _mcast_site.facts import Family, NoQuerier, QuerierSeen, Snooping
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping
 from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float, parse_int
 from ..base.text import Line
 

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from _mcast_site.facts import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
+from _mcast_site.facts.snooping import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import (
     IGMP_COMMAND,
     ParseContext,

@@ -6,7 +6,7 @@ IOS parsers.
 
 import re
 
-from _mcast_site.facts import Family, NoQuerier, QuerierSeen, RouterPorts, Snooping
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line
 

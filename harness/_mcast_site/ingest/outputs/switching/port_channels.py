@@ -9,8 +9,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
-from _mcast_site.facts import PortProblem, PortRestriction
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.port_settings import PortProblem, PortRestriction
 from _mcast_site.facts.ports import ActiveLag
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line

@@ -7,7 +7,7 @@ command reference quoted in public notes.
 
 import re
 
-from _mcast_site.facts import Family, NoQuerier, QuerierSeen, Snooping
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping
 from ..base.output_format import ADDRESS, IGMP_COMMAND, ParseContext, define_format, parse_float, parse_int
 from ..base.text import Line
 

@@ -5,7 +5,8 @@ The formats follow output quoted in public notes and parser templates. Names and
 
 import re
 
-from _mcast_site.facts import Family, GroupReported, Members, RouterPorts, Snooping
+from _mcast_site.facts.host_multicast import GroupReported
+from _mcast_site.facts.snooping import Family, Members, RouterPorts, Snooping
 from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float
 from ..base.text import Line
 

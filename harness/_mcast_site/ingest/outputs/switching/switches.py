@@ -8,7 +8,8 @@ mdb print" (RouterOS 7, help.mikrotik.com, bridge IGMP/MLD snooping).
 
 import re
 
-from _mcast_site.facts import Family, Members, NoQuerier, Place, QuerierSeen, RouterPorts, Snooping
+from _mcast_site.facts.observation import Place
+from _mcast_site.facts.snooping import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format, parse_float
 from ..base.text import Line
 

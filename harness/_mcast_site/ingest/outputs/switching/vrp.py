@@ -8,7 +8,7 @@ The formats follow Huawei's S-series and CE-series command references ("display 
 import re
 from dataclasses import dataclass, field
 
-from _mcast_site.facts import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
+from _mcast_site.facts.snooping import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import (
     ADDRESS,
     IGMP_COMMAND,

@@ -5,7 +5,9 @@ import pytest
 from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.topics.firewall.firewalls import drops_cluster_traffic
-from _mcast_site.facts import ClusterSeen, Family, Filtered, HostFilter
+from _mcast_site.facts.cluster import ClusterSeen
+from _mcast_site.facts.host_filters import Filtered, HostFilter
+from _mcast_site.facts.snooping import Family
 from _mcast_site.ingest.outputs.read import read
 
 OMPING = """root@{host}:~# omping -c 600 -i 1 -q 10.4.0.1 10.4.0.2

@@ -5,8 +5,8 @@ import pytest
 from _mcast_site.changes.change_check.hosts.firewall_lines import firewall_findings
 from _mcast_site.changes.change_check.losses import ConnectivityLoss
 from _mcast_site.diagnosis.diagnose import diagnose
-from _mcast_site.facts import Filtered, HostFilter
 from _mcast_site.facts.firewall import FirewallRules
+from _mcast_site.facts.host_filters import Filtered, HostFilter
 from _mcast_site.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
 from _mcast_site.ingest.draft.firewall.rule_texts import listing_of
 from _mcast_site.ingest.draft.model import DraftNode

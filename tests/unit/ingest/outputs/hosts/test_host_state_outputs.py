@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from _mcast_site.facts import JoinRefused
 from _mcast_site.facts import hosts as h
 from _mcast_site.facts.gaps import GapKind
+from _mcast_site.facts.host_multicast import JoinRefused
 from _mcast_site.facts.traffic import NameAddress, VrrpInUse
 from _mcast_site.ingest.outputs.base.commands import normalise_command
 from _mcast_site.ingest.outputs.read import read

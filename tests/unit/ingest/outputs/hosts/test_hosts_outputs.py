@@ -3,7 +3,9 @@
 import pytest
 
 from _mcast_site.diagnosis.diagnose import diagnose, verdict
-from _mcast_site.facts import Family, GroupArrived, GroupJoined, NoQuerier, QuerierSeen, Totem, TotemLogged
+from _mcast_site.facts.cluster import Totem, TotemLogged
+from _mcast_site.facts.host_multicast import GroupArrived, GroupJoined
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
 from _mcast_site.ingest.outputs.read import read
 
 LOST = """root@n1:~# omping -c 10 -i 1 -m 239.192.3.20 10.77.0.1 10.77.0.2

@@ -11,7 +11,8 @@ from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.listening.listener import Listener
 from _mcast.net.wire import ethernet, ipv4, pim
 from _mcast.net.wire.membership import Query, Report
-from _mcast_site.facts import Family, GroupArrived, GroupFlooded, GroupJoined, NoQuerier, QuerierSeen
+from _mcast_site.facts.host_multicast import GroupArrived, GroupFlooded, GroupJoined
+from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
 from _mcast_site.ingest.outputs.read import read
 from _mcast_site.probes import listen
 

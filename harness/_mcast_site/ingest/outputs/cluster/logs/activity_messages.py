@@ -4,8 +4,7 @@ These activities are normal, so they never form an incident, but they can trigge
 of systemd and systemd-networkd, NetworkManager, dhclient, dhcpcd, Avahi, ntpd and Proxmox VE.
 """
 
-from _mcast_site.facts.event_kinds import DHCP_FAILED, LEASE_LOST, NETWORKING_OFF
-from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import DHCP_FAILED, LEASE_LOST, NETWORKING_OFF, EventKind
 from .rules import MessageRule, rule
 
 _INTERFACE = r"(?P<interface>[\w.-]{1,15})"

@@ -2,7 +2,7 @@
 
 import re
 
-from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import EventKind
 from . import corosync_messages, kernel_messages
 from .activity_messages import ACTIVITY_RULES
 from .headers import split_subsystem

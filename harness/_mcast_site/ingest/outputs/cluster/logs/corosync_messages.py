@@ -14,8 +14,8 @@ from _mcast_site.facts.event_kinds import (
     OTHER_CONFIG_VERSION,
     UNLOADING,
     UNRESOLVED_ADDRESS,
+    EventKind,
 )
-from _mcast_site.facts.logs import EventKind
 from .rules import BANNER, Handling, routine, rule, warning
 
 _ADDRESS = r"(?P<address>[0-9A-Fa-f.:]{3,45})"

@@ -3,7 +3,8 @@
 import re
 from functools import cache
 
-from _mcast_site.facts.logs import EventKind, LogEvent, classify_event
+from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.logs import LogEvent, classify_event
 from _mcast_site.ingest.outputs.base.log_lines import is_log_line
 from . import corosync_messages
 from .headers import split_timestamp

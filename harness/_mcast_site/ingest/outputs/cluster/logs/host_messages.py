@@ -15,9 +15,9 @@ from _mcast_site.facts.event_kinds import (
     QDEVICE_DISTRUSTED,
     SURVIVED_FENCING,
     UNIT_FAILED,
+    EventKind,
     VrrpError,
 )
-from _mcast_site.facts.logs import EventKind
 from _mcast_site.facts.pacemaker import PACEMAKER_DAEMONS, PACEMAKER_HELPERS, PACEMAKER_PROGRAMS
 from . import kernel_messages
 from .rules import ALARM, Handling, MessageRule, routine, rule, warning

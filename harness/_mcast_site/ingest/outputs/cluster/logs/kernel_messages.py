@@ -5,8 +5,7 @@ The formats follow the logging calls of Linux 5.10, 6.1 and 6.12, and the older 
 
 import re
 
-from _mcast_site.facts.event_kinds import NO_ACTIVE_MEMBER
-from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import NO_ACTIVE_MEMBER, EventKind
 from .rules import ALARM, ALARM_WORDS, Handling, routine, rule, warning
 
 GUEST_INTERFACE = re.compile(r"tap|veth|fw(?:br|pr|ln)|vnet|docker|virbr|cali|lxc|br-[0-9a-f]{12}|wl")

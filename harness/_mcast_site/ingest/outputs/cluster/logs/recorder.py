@@ -5,8 +5,8 @@ from collections import defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from _mcast_site.facts.event_kinds import LineOrder
-from _mcast_site.facts.logs import EventKind, LogEvent
+from _mcast_site.facts.event_kinds import EventKind, LineOrder
+from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.observation import Place
 from _mcast_site.facts.procedures import Procedure, ProcedureStep
 from .ordering import sort_entries

@@ -6,7 +6,7 @@ from enum import Enum, auto
 from functools import cached_property
 from typing import NamedTuple
 
-from _mcast_site.facts.logs import EventKind
+from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.procedures import Procedure
 
 BANNER = "banner"

@@ -6,10 +6,11 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 
-from _mcast_site.facts import Fact, Place, TotemSettings
-from _mcast_site.facts.event_kinds import NOISY_BOOT_S, is_transitional
+from _mcast_site.facts.cluster import TotemSettings
+from _mcast_site.facts.event_kinds import NOISY_BOOT_S, EventKind, is_transitional
 from _mcast_site.facts.gaps import Gap, GapKind
-from _mcast_site.facts.logs import EventKind, NodeLog, summarise_totem
+from _mcast_site.facts.logs import NodeLog, summarise_totem
+from _mcast_site.facts.observation import Fact, Place
 from _mcast_site.facts.traffic import CorosyncVersion, VrrpInUse
 from _mcast_site.ingest.outputs.base.symptoms import UNKNOWN_MESSAGE
 from . import classifier
