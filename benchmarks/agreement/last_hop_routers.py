@@ -25,7 +25,7 @@ import tempfile
 from pathlib import Path
 
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.review.stored_runs import load
 from multicast_harness import Outcome, run_scenario

@@ -16,7 +16,8 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Arrived, HostDisturbance, Record
 from _mcast.analysis.verdicts.clusters import expected_cluster
 from _mcast.analysis.verdicts.discovery import first_contact_s
-from _mcast.analysis.verdicts.judge import Status, judge, judge_history
+from _mcast.analysis.verdicts.judge import judge, judge_history
+from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.pairs import select
 from _mcast.plan.types.model import (
     UNBOUNDED,

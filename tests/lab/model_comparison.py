@@ -4,7 +4,7 @@ import textwrap
 from pathlib import Path
 
 from _mcast.analysis.comparison.model import Agreement
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from ..analysis.comparison.model import Agreement
-from ..analysis.verdicts.judge import Status
+from ..analysis.verdicts.model import Status
 from ..api.inspecting import inspector_for
 from ..engine.lab_choice import describe_real_time, start_kernels, with_chosen_lab
 from ..engine.long_lived import long_lived_objects

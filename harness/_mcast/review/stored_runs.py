@@ -8,7 +8,7 @@ from pathlib import Path
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Ended, HostDisturbance, Record, Remark, Started
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status, judge_history, overall
+from _mcast.analysis.verdicts.judge import judge_history, overall
 from _mcast.engine.runner import backends, plan_file
 from _mcast.engine.runner.folder import PLAN, RECORDS, TEST_RESULT, TESTS_FOLDER, check_folder
 from _mcast.engine.runner.outcome import Outcome
@@ -17,6 +17,7 @@ from _mcast.engine.runner.sensitivity import with_stored_sensitivity
 from _mcast.errors import LabError
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.source.duration import text as seconds
+from ..analysis.verdicts.model import Status
 from .conclusion import with_stored_review
 
 _COMPLETE = "complete"

@@ -12,8 +12,9 @@ from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
 from _mcast.errors import ScenarioError
 from _mcast.net.protocols.firewall.loading import load_ruleset
-from _mcast.net.protocols.firewall.outcomes import TooManyRulesError, outcome
+from _mcast.net.protocols.firewall.outcomes import outcome
 from _mcast.net.protocols.firewall.packet import UDP, ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.rules import TooManyRulesError
 from _mcast.plan.build import build
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.corosync import PlanCorosync

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns.linux import messages, namespaces
 from _mcast.engine.netns.linux.netlink import NetlinkSocket
 from _mcast.engine.runner.pool import Pool

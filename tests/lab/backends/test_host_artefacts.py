@@ -11,7 +11,7 @@ import pytest
 
 from _mcast.analysis.observations.model import Arrived, HostDisturbance, Igmp, TableUpdate
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.common.base import Options
 from _mcast.engine.netns import NetnsBackend
 from _mcast.engine.netns.lab import Lab

@@ -9,7 +9,7 @@ import pytest
 
 from _mcast.analysis.observations.model import LOGGED_PAUSE, STALL, ClusterFormed, HostDisturbance
 from _mcast.analysis.observations.record import Reader, read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.pool import Pool

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.cli import execute
 from _mcast.engine.mininet import MininetBackend
 from _mcast.engine.runner.pool import Pool

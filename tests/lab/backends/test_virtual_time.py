@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.kernels import cache
 from _mcast.engine.netns import NetnsBackend
 from _mcast.engine.runner import load

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns import NetnsBackend
 from _mcast.engine.netns.links.wiring import BRIDGE
 from _mcast.engine.netns.linux.namespaces import inside, quiet_namespace

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.scenario.profiles import DataPlane

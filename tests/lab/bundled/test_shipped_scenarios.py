@@ -17,7 +17,8 @@ import pytest
 
 from _mcast.analysis.observations.model import Ended, Started
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.folder import name_of
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest

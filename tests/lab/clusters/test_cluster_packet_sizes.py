@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import predict, run_scenario
 
 pytestmark = [

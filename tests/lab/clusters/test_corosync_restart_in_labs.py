@@ -6,7 +6,7 @@ import pytest
 
 from _mcast.analysis.observations.model import ToolEnded
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all
 from _mcast.review.runs import Runs

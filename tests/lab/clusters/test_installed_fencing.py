@@ -10,7 +10,7 @@ import pytest
 
 from _mcast.analysis.observations.model import NodeReset
 from _mcast.analysis.observations.record import FILE_NAME, read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import HostError, predict, run_scenario
 
 pytestmark = [

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from multicast_harness import run_scenario
 from support.scenarios.predicted import plan_of

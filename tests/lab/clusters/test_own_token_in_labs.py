@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 from support.scenarios.own_token_cases import FIREWALLS, scenario_text
 

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from _mcast import cli
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
 from _mcast.net.wire import pcap
 from multicast_harness import run_scenario

@@ -8,7 +8,7 @@ import pytest
 
 from _mcast.analysis.observations.model import ClusterQuorum, ToolCrashed, ToolEnded
 from _mcast.analysis.observations.record import Reader, read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest

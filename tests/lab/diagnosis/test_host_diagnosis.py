@@ -7,7 +7,7 @@ from _mcast.analysis.explanation import HopKind
 from _mcast.analysis.explanation.text import format_hops
 from _mcast.analysis.observations.host_checks import HostChecked
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.build import build_all
 from _mcast.review.stored_runs import evaluate_folder
 from multicast_harness import explain, run_scenario

@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.errors import ExitCode, HostError
 from multicast_harness import explain, open_lab, predict, run_scenario

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 from support.scenarios.interface_faults import STREAM_CASES, STREAMS
 

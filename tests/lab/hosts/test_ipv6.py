@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.net.wire import ethernet, ipv6, pcap

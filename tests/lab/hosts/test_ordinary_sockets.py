@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import open_lab, run_scenario
 from tests.lab.node_files import read_text
 

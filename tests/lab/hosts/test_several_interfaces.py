@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 from tests.lab.model_comparison import run_both
 

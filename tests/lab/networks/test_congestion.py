@@ -9,7 +9,7 @@ from _mcast.analysis.explanation import explain
 from _mcast.analysis.explanation.trace import explain_link_failure
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner import plan_file
 from multicast_harness import run_scenario
 

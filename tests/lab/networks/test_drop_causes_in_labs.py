@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 from support.scenarios.drop_mechanisms import CASES, MECHANISMS, scenario_text
 

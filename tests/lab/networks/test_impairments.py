@@ -17,7 +17,7 @@ import pytest
 
 from _mcast.analysis.observations.model import Arrived
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
 from _mcast.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
 from _mcast.engine.netns.links.relay import Relay

@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.observations.model import Arrived, Remark
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import ExitCode
 from _mcast.review.runs import observe
 from _mcast.review.stored_runs import load

@@ -3,7 +3,7 @@
 import pytest
 
 from _mcast import caches
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 from support.scenarios.proxies import HOME_ROUTER, LIKE_IGMPPROXY, UNLIKE_IGMPPROXY, VARIANTS
 

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import LoopError
 from multicast_harness import run_scenario
 

@@ -4,7 +4,7 @@ import pytest
 
 from _mcast.analysis.observations.model import Remark
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 from support.scenarios.round_robin import AGGREGATED, STATIC_CHANNEL
 

@@ -6,7 +6,7 @@ import pytest
 
 from _mcast.analysis.observations.model import StepExecuted
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.net.wire import pcap

@@ -4,7 +4,7 @@ import pytest
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner import plan_file
 from _mcast.engine.runner.request import RunRequest
 from _mcast.plan.build import build_all

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.common.programs import ProgramStartError
 from _mcast.engine.runner import backends
 from _mcast.errors import HostError

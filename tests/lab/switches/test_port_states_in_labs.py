@@ -5,7 +5,7 @@ import pytest
 from _mcast.analysis.explanation.trace import explain
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.record import FILE_NAME, read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from multicast_harness import run_scenario
 
 pytestmark = pytest.mark.lab

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from _mcast import cli
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns.external import cabling_check, ports
 from _mcast.engine.netns.external.cabling_check import CablingError
 from _mcast.engine.netns.linux.namespaces import inside

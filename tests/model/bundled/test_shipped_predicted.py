@@ -8,7 +8,8 @@ from itertools import product
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.review.checks import with_review
 from _mcast.scenario.model import VariantRole

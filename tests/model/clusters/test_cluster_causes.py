@@ -2,7 +2,8 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from support.scenarios.predicted import plan_of, records_of
 
 HEAD = "scenario: A cluster\nsource: a test\nspeed: 30\nduration: 20s\n"

@@ -10,7 +10,8 @@ import pytest
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import HostDisturbance
 from _mcast.analysis.verdicts.cluster_periods import first_difference_s
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import ScenarioError
 from support.scenarios import predicted
 

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from _mcast.analysis.observations.model import QueueLoad
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from support.scenarios.bundled import PLANS
 from tests.model.shipped import records
 

@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.verdicts.fencing import assess_cluster
-from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.netns.persistent.live_limits import check_live_plan
 from _mcast.errors import ScenarioError
 from _mcast.plan.live_steps import StepError

@@ -5,8 +5,7 @@ The expected outcomes for a single boot and for the default timeouts were observ
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
-from _mcast.analysis.verdicts.model import FencingState
+from _mcast.analysis.verdicts.model import FencingState, Status
 from multicast_harness import predict
 
 SCENARIO = """\

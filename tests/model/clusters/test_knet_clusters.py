@@ -5,7 +5,8 @@ import random
 import pytest
 
 from _mcast.analysis.observations.model import ClusterLink, ClusterMtu
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.model.change_notices import ChangeNotices
 from _mcast.net.protocols.knet.link import Link
 from _mcast.plan.knet_warnings import find_narrow_paths

@@ -4,7 +4,8 @@ import pytest
 
 from _mcast.analysis.observations.model import ClusterFormed, ClusterLink
 from _mcast.analysis.verdicts.availability import Availability
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
 from _mcast.scenario.loader import load

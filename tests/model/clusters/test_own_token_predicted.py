@@ -2,7 +2,8 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.model.limits import refusals
 from support.scenarios.own_token_cases import FIREWALLS, scenario_text
 from support.scenarios.predicted import plan_of, records_of

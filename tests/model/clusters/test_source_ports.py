@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from support.scenarios.predicted import plan_of, records_of
 
 ESTABLISHED_ONLY = [

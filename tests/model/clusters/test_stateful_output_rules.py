@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast_site.ingest.outputs.read import read
 from support.scenarios.predicted import plan_of, records_of
 from support.sites.firewalled_cluster import PORT, cluster, probable

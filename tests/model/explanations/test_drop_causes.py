@@ -4,7 +4,8 @@ import re
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.model.limits import refusals
 from _mcast.scenario.sections.links import Impair
 from _mcast.scenario.sections.network import Link, Nodes, Router

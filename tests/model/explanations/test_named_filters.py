@@ -7,7 +7,8 @@ import pytest
 
 from _mcast.analysis.explanation.trace import NO_CAUSE
 from _mcast.analysis.verdicts.causes import explain_violation
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.pairs import Pair, Violation
 from support.scenarios.predicted import history_of, plan_of, records_of
 

@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.explanation import explain
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from support.scenarios.predicted import history_of, plan_of, records_of
 from support.scenarios.stalled_rings import FAULTS, scenario_text
 

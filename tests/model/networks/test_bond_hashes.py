@@ -4,7 +4,8 @@ from itertools import combinations
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge_expectation
+from _mcast.analysis.verdicts.judge import judge_expectation
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.net.protocols.link_aggregation import HashPolicy, datagram_headers, hash_of
 from _mcast.plan.resolve.addresses import mac_bytes

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from _mcast.analysis.explanation import explain
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.workloads.send_times import SendTimes
 from support.scenarios.overloaded_port import overloaded_port

@@ -2,7 +2,8 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import ScenarioError
 from _mcast.plan.types.model import ActionKind
 from _mcast.plan.types.resets import PowerChange, with_resets

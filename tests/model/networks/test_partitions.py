@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner import plan_file
 from _mcast.engine.runner.predict import predict
 from _mcast.errors import ScenarioError

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from _mcast.analysis.explanation.trace import explain
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.model import ModelBackend
 from _mcast.engine.runner import plan_file

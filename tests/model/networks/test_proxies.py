@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.explanation import explain
-from _mcast.analysis.verdicts.judge import Status, judge_history
+from _mcast.analysis.verdicts.judge import judge_history
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import ScenarioError
 from support.scenarios.predicted import history_of, plan_of
 from support.scenarios.proxies import HOME_ROUTER, VARIANTS

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.plan.build import build_network
 from _mcast.plan.topology.spanning_tree import tree

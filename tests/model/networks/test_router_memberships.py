@@ -5,7 +5,7 @@ import json
 import pytest
 
 from _mcast.analysis.explanation import explain
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from multicast_harness import run_scenario
 from support.scenarios.predicted import history_of, plan_of

@@ -2,7 +2,8 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status, judge_expectation
+from _mcast.analysis.verdicts.judge import judge_expectation
+from _mcast.analysis.verdicts.model import Status
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """

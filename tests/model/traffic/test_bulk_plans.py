@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.model import limits
 from _mcast.engine.netns.network import relay_limits

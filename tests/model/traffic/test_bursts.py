@@ -5,7 +5,7 @@ from itertools import groupby
 import pytest
 
 from _mcast.analysis.observations.schedule import first_due
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.backends import create
 from _mcast.engine.runner.predict import predict
 from _mcast.errors import ScenarioError

@@ -5,7 +5,8 @@ import pytest
 from _mcast.analysis.comparison.randomness import find_random_impairments
 from _mcast.analysis.explanation.path import exits
 from _mcast.analysis.observations.model import UserspaceRouting
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.types.model import End

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.lab_choice import choose_for_validation
 from _mcast.engine.runner import plan_file
 from _mcast.engine.runner.backends import create

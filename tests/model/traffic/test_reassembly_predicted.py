@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.observations.model import ReassemblyState
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
 from support.scenarios.predicted import plan_of, records_of

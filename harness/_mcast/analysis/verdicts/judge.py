@@ -46,7 +46,7 @@ from .host_load import (
     scheduling_delay,
 )
 from .load import evaluate_load
-from .model import Matrix, OffendingDatagram, Reception, Status, Verdict
+from .model import OffendingDatagram, Status, Verdict
 from .pairs import Violation
 from .queries import evaluate_queries
 from .reports import evaluate_report
@@ -59,17 +59,6 @@ lazy from .cluster_periods import evaluate_cluster_expectation
 lazy from .discovery import evaluate_discovery
 lazy from .latency import with_timing
 lazy from .programs import evaluate_program
-
-__all__ = [
-    "Matrix",
-    "OffendingDatagram",
-    "Reception",
-    "Status",
-    "Verdict",
-    "judge",
-    "judge_history",
-    "overall",
-]
 
 _SAME_S = 1e-9
 

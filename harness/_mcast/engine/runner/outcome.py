@@ -10,8 +10,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from _mcast.analysis.verdicts.judge import Status, Verdict
-from _mcast.analysis.verdicts.model import result_assumptions
+from _mcast.analysis.verdicts.model import Status, Verdict, result_assumptions
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ExitCode, HarnessError
 from _mcast.plan.types.model import Plan

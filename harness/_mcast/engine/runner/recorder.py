@@ -20,7 +20,8 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Ended, HostDisturbance, Phase, Record, Remark, Started
 from _mcast.analysis.verdicts.crashes import describe_crashes
 from _mcast.analysis.verdicts.host_load import describe_aborts
-from _mcast.analysis.verdicts.judge import Status, Verdict, judge_history, overall
+from _mcast.analysis.verdicts.judge import judge_history, overall
+from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
 from _mcast.errors import HarnessError, HostError, LabError
 from _mcast.plan.neighbours import resolves_neighbours

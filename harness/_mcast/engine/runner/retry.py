@@ -24,7 +24,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from _mcast.analysis.comparison.model import Agreement
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.stalls import MIN_STALL_S
 from _mcast.assumptions import AssumptionCode
 from _mcast.errors import ExitCode, HarnessError, LabError

@@ -22,8 +22,9 @@ from _mcast.net.protocols.firewall.bridged import (
 )
 from _mcast.net.protocols.firewall.conditions import Field, NameCondition
 from _mcast.net.protocols.firewall.loading import load_doubts, load_ruleset
-from _mcast.net.protocols.firewall.outcomes import BRIDGED_HOOKS, TooManyRulesError
+from _mcast.net.protocols.firewall.outcomes import BRIDGED_HOOKS
 from _mcast.net.protocols.firewall.packet import ConntrackState
+from _mcast.net.protocols.firewall.rules import TooManyRulesError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.firewall import ForwardFirewall

@@ -9,7 +9,7 @@ from pathlib import Path
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Record
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.common.programs import default_settings
 from _mcast.engine.runner import backends

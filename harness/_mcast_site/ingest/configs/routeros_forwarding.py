@@ -16,10 +16,10 @@ from _mcast.net.protocols.firewall.conditions import (
 )
 from _mcast.net.protocols.firewall.difference import compare_tables
 from _mcast.net.protocols.firewall.names import addresses
-from _mcast.net.protocols.firewall.outcomes import FlowContext, chain_results
+from _mcast.net.protocols.firewall.outcomes import chain_results
 from _mcast.net.protocols.firewall.packet import ConntrackState, Direction, Packet
 from _mcast.net.protocols.firewall.packet_sets import TooComplexError
-from _mcast.net.protocols.firewall.packet_state import PacketState
+from _mcast.net.protocols.firewall.packet_state import FlowContext, PacketState
 from _mcast.net.protocols.firewall.rules import (
     Chain,
     FirewallRule,

@@ -11,8 +11,10 @@ from ipaddress import ip_address, ip_interface
 from itertools import pairwise, product
 
 from _mcast.net.protocols.firewall.loading import load_ruleset
-from _mcast.net.protocols.firewall.outcomes import FlowContext, TooManyRulesError, chain_results
+from _mcast.net.protocols.firewall.outcomes import chain_results
 from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, TCP, UDP, VRRP, Direction, Packet
+from _mcast.net.protocols.firewall.packet_state import FlowContext
+from _mcast.net.protocols.firewall.rules import TooManyRulesError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.net.wire.membership import Address
 from _mcast.plan.settings.firewall import read_rules, replace_typographic_characters, uses_legacy

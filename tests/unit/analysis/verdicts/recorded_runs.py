@@ -4,7 +4,8 @@ from functools import cache
 from pathlib import Path
 
 from _mcast.analysis.observations.model import HostDisturbance
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.build import build_all
 from support.fakes.factory import run
 

@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.observations.model import ClusterFormed, HostDisturbance, ToolCrashed, ToolEnded
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.build import build
 from _mcast.scenario.loader import load
 from support.fakes.factory import run

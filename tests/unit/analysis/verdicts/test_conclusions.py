@@ -4,7 +4,8 @@ import pytest
 
 from _mcast.analysis.observations.model import HostDisturbance
 from _mcast.analysis.verdicts import phrases
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.types.model import ExpectDelivery
 from support.fakes.factory import before, everything, nothing, plan, run, subject, traffic, where
 

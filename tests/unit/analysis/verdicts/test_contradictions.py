@@ -14,7 +14,8 @@ import pytest
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.host_checks import ConnectionsProbed
 from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.types.model import Expectation
 from support.fakes.factory import run
 from support.scenarios.contradictions import contradictions, undetected_contradictions

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from _mcast.analysis.observations.model import Membership, Sent, StepExecuted
-from _mcast.analysis.verdicts.judge import OffendingDatagram, Reception, Status, judge, overall
+from _mcast.analysis.verdicts.judge import judge, overall
+from _mcast.analysis.verdicts.model import OffendingDatagram, Reception, Status
 from _mcast.plan.types.model import Action, ActionKind, Audience, Cast, ExpectDelivery, ExpectMatrix
 from support.fakes.factory import (
     before,

@@ -15,7 +15,8 @@ from _mcast.analysis.observations.model import (
     ToolEnded,
     ToolReplies,
 )
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import ScenarioError
 from _mcast.plan.build import build
 from _mcast.reporting.text import as_json, render

@@ -11,7 +11,8 @@ from hypothesis import strategies as st
 from _mcast.analysis.observations.causes import parse_cause
 from _mcast.analysis.observations.model import Arrived, HostDisturbance, Mode, TableUpdate
 from _mcast.analysis.verdicts import phrases as words
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.net.protocols.causes import NO_CAUSE
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.plan.types.by_protocol import ByProtocol

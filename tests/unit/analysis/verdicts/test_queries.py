@@ -7,7 +7,8 @@ import pytest
 
 from _mcast.analysis.observations.causes import parse_cause
 from _mcast.analysis.observations.model import HostDisturbance, Queried, TableUpdate
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.plan.types.by_protocol import ByProtocol
 from _mcast.plan.types.model import UNBOUNDED, ExpectQueries, ExpectTables

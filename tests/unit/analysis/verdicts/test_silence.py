@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from _mcast.analysis.observations.model import Membership, Sent
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.types.model import UNBOUNDED, Audience, ExpectSilence
 from support.fakes.factory import before, everything, nothing, plan, run, stream, subject, traffic, where
 

@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast.analysis.observations.model import Sent, StepExecuted
-from _mcast.analysis.verdicts.judge import Status, judge
+from _mcast.analysis.verdicts.judge import judge
+from _mcast.analysis.verdicts.model import Status
 from _mcast.plan.types.model import ExpectHeal, ExpectStop
 from support.fakes.factory import before, everything, nothing, plan, run, since, subject, traffic, where
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from _mcast.analysis.observations.model import Arrived
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.request import RunRequest
 from _mcast.errors import LabError
 from _mcast.plan.types.model import Plan

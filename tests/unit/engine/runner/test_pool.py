@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner import plan_file
 from _mcast.engine.runner import pool as pool_module
 from _mcast.engine.runner.events import Event, Finished, LabLeftRunning, PhaseEntered, Progress, Queued

@@ -5,7 +5,7 @@ import pytest
 
 from _mcast.analysis.observations.model import Ended, Started
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.events import Event, PhaseEntered
 from _mcast.engine.runner.predict import predict
 from _mcast.engine.runner.request import RunRequest

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.cli import execute
 from _mcast.engine.runner import backends, retry
 from _mcast.engine.runner.attempts import is_superseded

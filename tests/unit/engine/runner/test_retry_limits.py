@@ -12,7 +12,7 @@ import pytest
 from _mcast.analysis.observations.model import HostDisturbance, Record, ToolCrashed
 from _mcast.analysis.observations.program_records import ProgramExited, ProgramOutput, ProgramStarted
 from _mcast.analysis.observations.record import read
-from _mcast.analysis.verdicts.judge import Status
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner import backends
 from _mcast.engine.runner import pool as pool_module
 from _mcast.engine.runner.outcome import Outcome

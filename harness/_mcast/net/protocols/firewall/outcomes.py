@@ -15,41 +15,9 @@ from typing import NamedTuple
 
 from .conditions import Field, NameCondition, RangeCondition, simple_conditions
 from .packet import ICMPV6, IGMP, UDP, Direction, Packet
-from .packet_state import FlowContext, IpSet, PacketState
-from .rules import (
-    HOOKS,
-    MAX_RULES,
-    FirewallRule,
-    FirewallVerdict,
-    TooManyRulesError,
-    UnmodelledEffect,
-    UnsupportedRuleError,
-)
+from .packet_state import FlowContext, PacketState
+from .rules import HOOKS, FirewallRule, FirewallVerdict, UnmodelledEffect, UnsupportedRuleError
 from .ruleset import ChainResult, PacketWalk, Ruleset
-
-__all__ = [
-    "BRIDGED_HOOKS",
-    "LARGE_SIZE",
-    "MASQUERADE",
-    "MAX_RULES",
-    "ChainResult",
-    "Extent",
-    "FlowContext",
-    "IpSet",
-    "PacketOutcome",
-    "RuleEffect",
-    "TooManyRulesError",
-    "chain_results",
-    "exact_verdict",
-    "flow_drops",
-    "host_results",
-    "matched_interfaces_and_sources",
-    "on_possible_interfaces",
-    "outcome",
-    "packet_drops",
-    "source_translation",
-    "translations",
-]
 
 _PROTOCOLS = (IGMP, UDP, ICMPV6)
 MASQUERADE = frozenset({"masquerade", "-j MASQUERADE"})

@@ -9,8 +9,9 @@ from dataclasses import replace
 from functools import cached_property
 
 from _mcast.assumptions import Assumption
-from _mcast.net.protocols.firewall.outcomes import Extent, FlowContext, exact_verdict
+from _mcast.net.protocols.firewall.outcomes import Extent, exact_verdict
 from _mcast.net.protocols.firewall.packet import IGMP, TCP, ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.packet_state import FlowContext
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast_site.changes.needs.cablings.open_links import End

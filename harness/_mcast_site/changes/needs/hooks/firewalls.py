@@ -7,8 +7,9 @@ from typing import NamedTuple
 
 from _mcast.config.linux_commands import LinuxCommand, firewall_call
 from _mcast.net.protocols.firewall.loading import load_ruleset
-from _mcast.net.protocols.firewall.outcomes import FlowContext, chain_results
+from _mcast.net.protocols.firewall.outcomes import chain_results
 from _mcast.net.protocols.firewall.packet import Direction, OwnAddress, Packet
+from _mcast.net.protocols.firewall.packet_state import FlowContext
 from _mcast.net.protocols.firewall.rules import TooManyRulesError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.plan.types.devices import FirewallCommand

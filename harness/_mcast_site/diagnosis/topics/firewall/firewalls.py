@@ -12,7 +12,8 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 from itertools import product
 
-from _mcast.net.protocols.firewall.outcomes import Extent, TooManyRulesError
+from _mcast.net.protocols.firewall.outcomes import Extent
+from _mcast.net.protocols.firewall.rules import TooManyRulesError
 from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast_site.diagnosis.cluster_location import network_of
 from _mcast_site.diagnosis.fact_index import FactIndex

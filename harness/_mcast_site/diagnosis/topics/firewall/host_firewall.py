@@ -12,12 +12,8 @@ from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.names import PROTOCOLS
 from _mcast.net.protocols.firewall.outcomes import (
     LARGE_SIZE,
-    ChainResult,
     Extent,
-    FlowContext,
-    IpSet,
     RuleEffect,
-    TooManyRulesError,
     flow_drops,
     host_results,
     matched_interfaces_and_sources,
@@ -26,8 +22,9 @@ from _mcast.net.protocols.firewall.outcomes import (
     source_translation,
 )
 from _mcast.net.protocols.firewall.packet import UDP, Direction, Packet
-from _mcast.net.protocols.firewall.rules import modified_fields
-from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast.net.protocols.firewall.packet_state import FlowContext, IpSet
+from _mcast.net.protocols.firewall.rules import TooManyRulesError, modified_fields
+from _mcast.net.protocols.firewall.ruleset import ChainResult, Ruleset
 from _mcast.net.wire.membership import Address
 from _mcast.secrets import redact
 from _mcast_site.diagnosis.fact_index import FactIndex

@@ -12,8 +12,7 @@ from itertools import zip_longest
 
 from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.names import PROTOCOLS
-from _mcast.net.protocols.firewall.outcomes import TooManyRulesError
-from _mcast.net.protocols.firewall.rules import FirewallRule
+from _mcast.net.protocols.firewall.rules import FirewallRule, TooManyRulesError
 from _mcast_site.diagnosis.topics.firewall.firewalls import make_filter
 from _mcast_site.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
 from _mcast_site.diagnosis.topics.firewall.host_firewall import HostFirewalls

@@ -9,8 +9,9 @@ from hypothesis import strategies as st
 
 from _mcast.net.protocols.firewall.frames import udp_packet
 from _mcast.net.protocols.firewall.host import HostFirewall, problems
-from _mcast.net.protocols.firewall.outcomes import FlowContext, exact_verdict, outcome
+from _mcast.net.protocols.firewall.outcomes import exact_verdict, outcome
 from _mcast.net.protocols.firewall.packet import Direction, Packet
+from _mcast.net.protocols.firewall.packet_state import FlowContext
 from _mcast.net.protocols.firewall.pasted import iptables_ruleset, nft_tables
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
