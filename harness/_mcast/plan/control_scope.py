@@ -174,7 +174,7 @@ def _limit_cluster(
 
 def running_nodes(expectation: ExpectCluster, plan: Plan) -> list[str]:
     """Return the nodes of a cluster that the timeline leaves running at the time of an expectation."""
-    cluster = next(tool for tool in plan.tools if tool.number == expectation.tool)
+    cluster = plan.tool(expectation.tool)
     stops = find_cluster_stops(plan.actions)
     return [node for node in cluster.hosts if is_running(stops, node, expectation.last_s)]
 

@@ -102,7 +102,7 @@ def _probe_limits(variant: LoadedVariant, plan: Plan, expectation: Expectation) 
     """
     if not isinstance(expectation, ExpectReport):
         return {}
-    name = next(tool.name for tool in plan.tools if tool.number == expectation.tool)
+    name = plan.tool(expectation.tool).name
     written = variant.scenario.traffic[name]
     limits = [key for key in ("count", "timeout") if getattr(written, key, None) is not None]
     if not limits or getattr(written, "stop", None) is not None:
@@ -143,7 +143,7 @@ def _demands_multicast(plan: Plan, expectation: Expectation) -> bool:
         case ExpectReport(cast=Cast.MULTICAST.value, loss=(least, most)):
             return least == 0 and most < 1
         case ExpectCluster(throughout=True):
-            (cluster,) = (tool for tool in plan.tools if tool.number == expectation.tool)
+            cluster = plan.tool(expectation.tool)
             is_healthy = expectation.whole is not False and expectation.quorate != ()
             return is_healthy and any(stream.cast is Cast.MULTICAST for stream in cluster.answers())
         case ExpectDelivery():

@@ -371,9 +371,7 @@ def _power_verb(action: Action) -> str:
 
 def expected_cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:
     """Return the corosync cluster that an expectation refers to."""
-    found = next(
-        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
-    )
+    found = history.plan.tool(expectation.tool)
     if not isinstance(found, PlanCorosync):
         raise TypeError(f"the tool {found.name} is not a corosync cluster")
     return found

@@ -67,9 +67,7 @@ def evaluate_discovery(history: History, expectation: ExpectFound, slack_s: floa
 
 
 def _tool(history: History, expectation: ExpectFound) -> PlanDiscovery:
-    found = next(
-        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
-    )
+    found = history.plan.tool(expectation.tool)
     if not isinstance(found, PlanDiscovery):
         raise TypeError(f"the tool {found.name} does not perform node discovery")
     return found

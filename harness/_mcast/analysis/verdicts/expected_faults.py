@@ -92,8 +92,7 @@ def _without_loss(history: History, expected: Expectation) -> Iterator[Expectati
         case ExpectConnections(must_fail=True):
             yield replace(expected, must_fail=False)
         case ExpectFound(others=()):
-            (tool,) = (tool for tool in history.plan.tools if tool.number == expected.tool)
-            yield replace(expected, others=tool.hosts)
+            yield replace(expected, others=history.plan.tool(expected.tool).hosts)
 
 
 def _without_other_symptoms(expected: Expectation) -> Iterator[Expectation]:

@@ -131,9 +131,7 @@ def describe_token_timeout(history: History, expectation: Expectation, slack_s: 
     """
     if not isinstance(expectation, ExpectCluster):
         return ""
-    cluster = next(
-        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
-    )
+    cluster = history.plan.tool(expectation.tool)
     assert isinstance(cluster, PlanCorosync)
     timer, timeout_s = "corosync token", cluster.token_s
     if expectation.throughout and expectation.links_up and slack_s < timeout_s:

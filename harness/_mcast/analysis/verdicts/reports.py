@@ -65,9 +65,7 @@ def evaluate_report(history: History, expectation: ExpectReport, slack_s: float 
     ``slack_s`` is the scheduling delay to tolerate. The counts may be off by the number of requests that are
     scheduled in that time.
     """
-    tool = next(
-        planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
-    )
+    tool = history.plan.tool(expectation.tool)
     expected = _expected(expectation, tool)
     reports = tuple(_reports(history, expectation))
     going_on = [host for host in expectation.hosts if history.tools.ended(tool.number, host) is None]

@@ -512,6 +512,10 @@ class Plan:
         """
         return self._streams[number]
 
+    def tool(self, number: int) -> PlanTool:
+        """Return the tool with the given number, which must exist."""
+        return next(tool for tool in self.tools if tool.number == number)
+
     @cached_property
     def _links_of_bonds(self) -> dict[str, tuple[PlanLink, ...]]:
         found: dict[str, tuple[PlanLink, ...]] = {}
