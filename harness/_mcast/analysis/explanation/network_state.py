@@ -299,9 +299,8 @@ class NetworkState:
                 if not ready.address.is_unspecified:
                     found.setdefault(str(ready.address), switch.name)
         for host in self.plan.hosts:
-            for address in (host.address, host.address6, host.link_local):
-                if address is not None:
-                    found[str(address)] = host.name
+            for address in host.ip_addresses:
+                found[str(address)] = host.name
             for querier in host.querier.values():
                 found.setdefault(str(querier.config.address), host.name)
         # A bridge may send its queries from the address of its host. The queries are still the bridge's.

@@ -325,9 +325,4 @@ def _filter(sources: list[Address | None]) -> SourceFilter | None:
 
 def names_by_address(hosts: Iterable[PlanHost]) -> dict[Address, str]:
     """Return a mapping from addresses to host names."""
-    return {
-        address: host.name
-        for host in hosts
-        for address in (host.address, host.address6, host.link_local)
-        if address is not None
-    }
+    return {address: host.name for host in hosts for address in host.ip_addresses}

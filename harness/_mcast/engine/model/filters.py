@@ -25,10 +25,7 @@ def install_link_filters(
     The filters are those of all switch ports, and those that implement the given partitions.
     """
     macs: dict[Address | str, bytes] = {
-        key: mac_bytes(host.mac)
-        for host in plan.hosts
-        for key in (host.name, host.address, host.address6, host.link_local)
-        if key is not None
+        key: mac_bytes(host.mac) for host in plan.hosts for key in (host.name, *host.ip_addresses)
     }
     found: dict[End, Sequence[LinkFilter | PartitionFilter]] = dict(link_filters(plan))
     for host in plan.hosts:

@@ -1,10 +1,9 @@
 """Build packet headers for simulated datagrams, so that a bond can hash them to select a member link."""
 
 from _mcast.net.protocols.link_aggregation import datagram_headers
-from _mcast.net.wire.membership import Address
 from _mcast.plan.resolve.addresses import mac_bytes
 from _mcast.plan.topology.next_hops import NextHops
-from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.types.model import Plan
 from .cables import Datagram, DatagramType
 
 _BROADCAST_MAC = b"\xff" * 6
@@ -14,14 +13,8 @@ class Headers:
     """Builds and caches datagram headers from the addresses of the plan's hosts."""
 
     def __init__(self, plan: Plan) -> None:
-        self._by_name = {host.name: host for host in plan.hosts}
+        self._plan = plan
         self._next_hops = NextHops(plan.hosts, plan.links)
-        self._by_address: dict[Address, PlanHost] = {
-            address: host
-            for host in self._by_name.values()
-            for address in (host.address, host.address6, host.link_local)
-            if address is not None
-        }
         self._made: dict[tuple[DatagramType, str], bytes] = {}
 
     def of(self, datagram: Datagram) -> bytes:
@@ -33,9 +26,9 @@ class Headers:
 
     def _make(self, kind: DatagramType, to: str) -> bytes:
         destination, mac = kind.group, _BROADCAST_MAC
-        origin = self._by_name[kind.router] if kind.router else self._by_address.get(kind.source)
+        origin = self._plan.host(kind.router) if kind.router else self._plan.host_with(kind.source)
         if to:
-            host = self._by_name[to]
+            host = self._plan.host(to)
             next_hop = host if origin is None else self._next_hops.neighbour(origin, host)
             destination, mac = host.unicast_for(kind.group), mac_bytes(next_hop.mac)
         return datagram_headers(

@@ -83,10 +83,7 @@ class Udp:
         numbers = [stream.number for stream in plan.streams]
         self._numbers = count(max(numbers, default=0) + 1)
         self._by_address: dict[Address, SimulatedHost] = {
-            address: hosts[host.name]
-            for host in plan.hosts
-            for address in (host.address, host.address6, host.link_local)
-            if address is not None
+            address: hosts[host.name] for host in plan.hosts for address in host.ip_addresses
         }
         self._streams = {stream.number: stream for stream in plan.streams if stream.cast is Cast.MULTICAST}
         self._streamed = {(stream.group, stream.port) for stream in self._streams.values()}

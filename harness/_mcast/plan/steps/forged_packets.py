@@ -68,8 +68,7 @@ def macs(hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch]) -> dict[Addr
     """Map every IP address of the network's devices to its MAC address."""
     found: dict[Address, str] = {}
     for host in hosts:
-        own = (host.address, host.address6, host.link_local)
-        found |= {address: host.mac for address in own if address is not None}
+        found |= dict.fromkeys(host.ip_addresses, host.mac)
     for switch in switches:
         found[switch.address] = switch.mac
         if Dialect.MLD in switch.querier_ready:

@@ -288,6 +288,12 @@ class PlanHost:
         return self.lacks_default_route and group.version == 4
 
     @property
+    def ip_addresses(self) -> tuple[Address, ...]:
+        """The interface's IPv4 address, followed by its IPv6 addresses if it has any."""
+        addresses = (self.address, self.address6, self.link_local)
+        return tuple(address for address in addresses if address is not None)
+
+    @property
     def subnet(self) -> IPv4Network | None:
         """The interface's own subnet, or None if the interface is in the plan's common subnet."""
         return IPv4Network((self.address, self.prefix_length), strict=False) if self.prefix_length else None

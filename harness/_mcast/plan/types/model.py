@@ -535,12 +535,7 @@ class Plan:
 
     @cached_property
     def _by_address(self) -> dict[Address, PlanHost]:
-        return {
-            address: host
-            for host in self.hosts
-            for address in (host.address, host.address6, host.link_local)
-            if address is not None
-        }
+        return {address: host for host in self.hosts for address in host.ip_addresses}
 
     @cached_property
     def _interfaces(self) -> dict[str, tuple[PlanHost, ...]]:

@@ -168,8 +168,7 @@ class HostStates:
         if self.is_up(host) and not is_blocked and not self._fabric.forwards(host.switch, host.port):
             return True
         with inside(self._fabric.host_fd(host.name)):
-            addresses = (host.address, host.address6, host.link_local)
-            return any(find_address(address)[1] for address in addresses if address is not None)
+            return any(find_address(address)[1] for address in host.ip_addresses)
 
     def _check_adapters(self, name: str) -> None:
         """Raise RuleRejectedError if an adapter, which the lab controls by name, no longer exists."""

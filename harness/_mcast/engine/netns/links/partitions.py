@@ -59,12 +59,7 @@ class Partitions:
         self._watchers: dict[str, NetlinkSocket] = {}
         self._addresses: dict[str, frozenset[bytes]] = {}
         """The current MAC and IP addresses of each node and router."""
-        self._planned = frozenset(
-            address.packed
-            for host in plan.hosts
-            for address in (host.address, host.address6, host.link_local)
-            if address is not None
-        )
+        self._planned = frozenset(address.packed for host in plan.hosts for address in host.ip_addresses)
         self._disconnected: Collection[str] = ()
         """The hosts whose links are all down. A host that has crashed still has its addresses."""
         self._tables = InstalledTables("partitions")
