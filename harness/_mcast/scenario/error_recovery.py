@@ -15,7 +15,7 @@ from .model import Scenario
 from .sections.network import Nodes, Router
 from .sections.switches import Switch
 from .sections.timeline import Step
-from .source import Mapping, Node, Scalar, closest, path_of, to_data, without
+from .source import Mapping, Node, Scalar, closest, node_at, path_of, to_data, without
 from .values import split_vlan
 
 _MAX_ROUNDS = 12
@@ -171,14 +171,14 @@ def salvage(tree: Mapping, doubts: ValidationGaps) -> SalvagedScenario | None:
 def _repair(tree: Mapping, loc: Path, kind: str) -> _Repair:
     path = path_of(tree, loc)
     if kind == "missing":
-        while path and not isinstance(_node_at(tree, path), Mapping):
+        while path and not isinstance(node_at(tree, *path), Mapping):
             path = path[:-1]  # a union tag that happens to match a key
         key = str(loc[-1])
         return _Repair(path=path, put=(key, _PLACEHOLDERS[key]) if key in _PLACEHOLDERS else None)
     if kind == "value_error" and len(loc) == 3 and loc[0] == "expect" and loc[2] in _COMPLETIONS:
         key, text = _COMPLETIONS[str(loc[2])]
         whole = path[:2]
-        item = _node_at(tree, whole)
+        item = node_at(tree, *whole)
         if isinstance(item, Mapping) and item.get(key) is None:
             return _Repair(path=whole, put=(key, text))
         return _Repair(path=whole)
@@ -253,9 +253,9 @@ def gaps_from_removal(tree: Mapping, path: Path) -> ValidationGaps:
         case ("programs", *_):
             doubts = ValidationGaps(lost=frozenset({"program"}), touched=frozenset({"programs"}))
         case ("timeline", int(index), *below):
-            doubts = _step_gaps(_node_at(tree, ("timeline", index)), tuple(below))
+            doubts = _step_gaps(node_at(tree, *("timeline", index)), tuple(below))
         case ("expect", int(index), *_):
-            item = _node_at(tree, ("expect", index))
+            item = node_at(tree, *("expect", index))
             places = frozenset() if item is None else frozenset({(item.where.line, item.where.column)})
             doubts = ValidationGaps(touched=frozenset({"expect"}), altered=places)
         case ("expect" | "duration",):
@@ -272,7 +272,7 @@ def _network_gaps(tree: Mapping, below: Path) -> ValidationGaps:
             return ValidationGaps(lost=frozenset({"device"}), touched=touched)
         case (str(section),):
             return ValidationGaps(
-                names=frozenset(_names(_node_at(tree, ("network", section)))), touched=touched
+                names=frozenset(_names(node_at(tree, *("network", section)))), touched=touched
             )
         case (str(section), str(name), *inside) if section in _DEVICES:
             # An unknown key may be a misspelled count, and a switch without its VLANs defines fewer names.
@@ -339,16 +339,3 @@ def _names(node: Node | None) -> Iterator[str]:
         case _:
             for item in node.items:
                 yield from _names(item)
-
-
-def _node_at(tree: Node, path: Path) -> Node | None:
-    node: Node | None = tree
-    for part in path:
-        match node:
-            case Mapping():
-                node = node.get(str(part))
-            case None | Scalar():
-                return None
-            case _:
-                node = node.items[part] if isinstance(part, int) and part < len(node.items) else None
-    return node

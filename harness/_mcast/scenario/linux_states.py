@@ -6,7 +6,7 @@ The copied commands and files keep their file positions, so later errors point i
 from collections.abc import Iterator
 
 from ..errors import Problem
-from .source import Mapping, Node, Scalar, Sequence, closest, merge, put
+from .source import Mapping, Node, Scalar, Sequence, closest, merge, node_at, put
 
 
 def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:
@@ -17,7 +17,7 @@ def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:
     expanded: Node = tree
     states = dict(_children(tree.get("linux_states")))
     for path, owner in _owners(tree):
-        section = _get(owner, "linux")
+        section = node_at(owner, "linux")
         if isinstance(section, Mapping) and (named := _named_states(section, states, problems)) is not None:
             expanded = put(expanded, (*path, "linux"), _combine(named, section))
     if not isinstance(expanded, Mapping):
@@ -28,7 +28,7 @@ def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:
 def _owners(tree: Mapping) -> Iterator[tuple[tuple[str | int, ...], Node]]:
     """Yield each node, router and timeline step with its path."""
     for kind in ("nodes", "routers"):
-        for name, device in _children(_get(tree.get("network"), kind)):
+        for name, device in _children(node_at(tree.get("network"), kind)):
             yield ("network", kind, name), device
     timeline = tree.get("timeline")
     for index, step in enumerate(timeline.items if isinstance(timeline, Sequence) else ()):
@@ -60,19 +60,15 @@ def _combine(states: list[Node], section: Mapping) -> Mapping:
     commands: list[Node] = []
     files: Node = Mapping(entries=(), where=reference.where)
     for part in (*states, section):
-        if isinstance(listed := _get(part, "commands"), Sequence):
+        if isinstance(listed := node_at(part, "commands"), Sequence):
             commands += listed.items
-        if isinstance(given := _get(part, "files"), Mapping):
+        if isinstance(given := node_at(part, "files"), Mapping):
             files = merge(files, given)
     combined = {"commands": Sequence(items=tuple(commands), where=reference.where), "files": files}
     for name, value in combined.items():
         key, own = entries.get(name, (Scalar(value=name, text=name, where=reference.where), value))
         entries[name] = key, value if type(own) is type(value) else own
     return Mapping(entries=tuple(entries.values()), where=section.where)
-
-
-def _get(node: Node | None, key: str) -> Node | None:
-    return node.get(key) if isinstance(node, Mapping) else None
 
 
 def _children(node: Node | None) -> list[tuple[str, Node]]:

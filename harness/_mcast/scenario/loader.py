@@ -24,7 +24,7 @@ from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
 from .sections.bonds import BondCase
 from .sections.expectations import Expectation
-from .source import FilePosition, Mapping, Node, Scalar, find, merge, parse, read, to_data
+from .source import FilePosition, Mapping, Node, Scalar, find, merge, node_at, parse, read, to_data
 from .variant_merging import merge_variants, without_keys
 from .vlans import with_vlans_as_mappings
 
@@ -81,15 +81,7 @@ class LoadedVariant:
 
     def text(self, loc: Sequence[str | int], *, leave_out: frozenset[str] = frozenset()) -> str:
         """Return the source text of the value at ``loc`` on one line. Raises KeyError if it is missing."""
-        node: Node | None = self.tree
-        for part in loc:
-            match node:
-                case Mapping():
-                    node = node.get(str(part))
-                case Scalar() | None:
-                    node = None
-                case _:
-                    node = node.items[part] if isinstance(part, int) and part < len(node.items) else None
+        node = node_at(self.tree, *loc)
         if node is None:
             raise KeyError(tuple(loc))
         return flow(node, leave_out=leave_out)

@@ -9,7 +9,7 @@ from ..errors import Problem, ScenarioError
 from . import validation_errors
 from .loader import LoadedVariant
 from .sections.network import Network
-from .source import FilePosition, Mapping, Node, Sequence, merge, put, to_data
+from .source import FilePosition, Mapping, Node, Sequence, merge, node_at, put, to_data
 from .vlans import with_vlans_as_mappings
 
 
@@ -89,10 +89,6 @@ def changed_values(
             keys.update(dict.fromkeys(key.text for key, _ in node.entries))
     if keys and all(isinstance(node, Mapping) for node in present):
         for name in keys:
-            yield from changed_values(_child(before, name), _child(after, name), (*path, name))
+            yield from changed_values(node_at(before, name), node_at(after, name), (*path, name))
     elif before is None or after is None or to_data(before) != to_data(after):
         yield ValueChange(path=path, before=before, after=after)
-
-
-def _child(node: Node | None, name: str) -> Node | None:
-    return node.get(name) if isinstance(node, Mapping) else None

@@ -6,7 +6,7 @@ from pathlib import Path, PurePosixPath
 
 from _mcast.name_matching import format_names
 from _mcast.scenario.loader import LoadedVariant
-from _mcast.scenario.source import Mapping, Node, Scalar, Sequence
+from _mcast.scenario.source import Node, Scalar, node_at
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..types.model import PlanHost
 from ..types.programs import PlanProgram, substitute, text_of
@@ -125,10 +125,5 @@ def _substitutions(
 
 def _spelling(tree: Node, loc: Loc, parsed: str) -> str:
     """Return a value's source text, so that YAML parsing does not alter values such as 0755, 1.10 or true."""
-    node: Node | None = tree
-    for part in loc:
-        if isinstance(node, Mapping):
-            node = node.get(str(part))
-        else:
-            node = node.items[part] if isinstance(node, Sequence) and isinstance(part, int) else None
+    node = node_at(tree, *loc)
     return node.text if isinstance(node, Scalar) else parsed

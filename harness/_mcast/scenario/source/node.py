@@ -99,6 +99,19 @@ def find(node: Node, loc: AnySequence[str | int], *, key: bool = False) -> FileP
     return _deepest(node, node.where, loc, 0, wants_key).place
 
 
+def node_at(node: Node | None, *path: str | int) -> Node | None:
+    """Return the node at a path of keys and indexes, or None if the tree has no such path."""
+    for part in path:
+        match node:
+            case Mapping():
+                node = node.get(str(part))
+            case Sequence() if isinstance(part, int) and part < len(node.items):
+                node = node.items[part]
+            case _:
+                return None
+    return node
+
+
 def path_of(node: Node, loc: AnySequence[str | int]) -> tuple[str | int, ...]:
     """Return the path of keys and indexes to the YAML node that :func:`find` selects for a location."""
     return _deepest(node, node.where, loc, 0, wants_key=False).path
