@@ -238,7 +238,7 @@ def explain_down_link(
     link = next((link for link in links if link.number == number), None)
     if link is None:
         return sentences(network, f"kronosnet link {number} has been removed from the configuration")
-    cause = _knet_tracer(case, cluster).trace_link_failure(link, node, peer).cause
+    cause = KnetTracer(case, cluster).trace_link_failure(link, node, peer).cause
     changes = history.tools.knet.link_changes(cluster.number, node, peer, number, at_s)
     if changes and not changes[-1].up:
         effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(changes[-1].at_s)}"
@@ -251,13 +251,9 @@ def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
     return cluster.on(node).transport is Transport.KNET
 
 
-def _knet_tracer(case: TracedDatagram, cluster: PlanCorosync) -> KnetTracer:
-    return KnetTracer(case, cluster)
-
-
 def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:
     case = replace(case, stream=replace(case.stream, cast=Cast.UNICAST))
-    trace = _knet_tracer(case, cluster).trace_message()
+    trace = KnetTracer(case, cluster).trace_message()
     summary = trace.cause or _summary(case, trace.hops, delivered)
     if delivered and trace.cause:
         summary = f"{trace.cause} Totem delivered the message nevertheless, possibly by retransmitting it."

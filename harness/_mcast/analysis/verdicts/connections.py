@@ -2,7 +2,6 @@
 
 from dataclasses import replace
 
-from _mcast.plan.types.connections import PlanConnections
 from _mcast.plan.types.model import ExpectConnections
 from ..observations.history import History
 from . import phrases
@@ -34,7 +33,8 @@ def evaluate_connections(history: History, expectation: ExpectConnections) -> Fi
             return passed
         # The note shows whether the connection fails for the intended reason.
         note = (
-            f"{at}: {_describe(pairs[:1], 'cannot')[0]}. {_cause(history, entry, pairs[0], expectation.at_s)}"
+            f"{at}: {_describe(pairs[:1], 'cannot')[0]}. "
+            f"{explain_connection(history, entry, pairs[0], expectation.at_s)}"
         )
         return replace(passed, notes=(note,), rests_on_absence=True, receivers=receivers)
     problems = _describe(wrong, "can" if expectation.must_fail else "cannot")
@@ -44,7 +44,7 @@ def evaluate_connections(history: History, expectation: ExpectConnections) -> Fi
         expected=expected,
         got=f"{at}: {'; '.join(problems)}",
         conclusion=f'The connections of "{entry.name}" ({entry.service}) {outcome} at {time}: {problems[0]}.',
-        cause="" if expectation.must_fail else _cause(history, entry, wrong[0], expectation.at_s),
+        cause="" if expectation.must_fail else explain_connection(history, entry, wrong[0], expectation.at_s),
         only_lost=not expectation.must_fail,
         receivers=receivers,
     )
@@ -56,7 +56,3 @@ def _describe(pairs: list[tuple[str, str]], verb: str) -> list[str]:
     for sender, receiver in pairs:
         receivers.setdefault(sender, []).append(receiver)
     return [f"{sender} {verb} reach {phrases.listed(names)}" for sender, names in receivers.items()]
-
-
-def _cause(history: History, entry: PlanConnections, pair: tuple[str, str], at_s: float) -> str:
-    return explain_connection(history, entry, pair, at_s)

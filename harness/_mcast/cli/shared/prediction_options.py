@@ -35,17 +35,13 @@ class PredictionOptions:
         """
         backends.preload(backends.MODEL)
         cache = None if self.no_cache else Cache()
-        with _cluster(self.dask) if self.dask is not None else nullcontext() as cluster:
+        with Cluster(self.dask) if self.dask is not None else nullcontext() as cluster:
             campaign = Batch(jobs=self.jobs, cluster=cluster, cache=cache)
             try:
                 yield campaign
             finally:
                 if campaign.is_broken and cache is not None:
                     _report_cache(cache)
-
-
-def _cluster(address: str) -> Cluster:
-    return Cluster(address)
 
 
 def prediction_options(command: Callable[..., object]) -> Callable[..., object]:
