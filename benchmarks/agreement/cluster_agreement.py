@@ -29,7 +29,7 @@ import yaml
 
 from _mcast.analysis.observations import model as observed
 from _mcast.analysis.observations.record import read
-from _mcast.engine.netns.workloads.probe_process import find
+from _mcast.engine.netns.hosts.commands import find_tool
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import run_plan
@@ -232,7 +232,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as temporary:
         folder = arguments.folder or Path(temporary)
         if command in {None, "record"}:
-            if find("corosync") is None:
+            if find_tool("corosync") is None:
                 print("skipped: corosync is not installed; fix: apt-get install corosync")
                 return 0
             generated = map(generate, arguments.seeds or range(6))

@@ -16,7 +16,7 @@ from pathlib import Path
 from _mcast.analysis.observations.cluster_log import ClusterLog
 from _mcast.analysis.observations.model import ToolRecord
 from _mcast.analysis.observations.record import read
-from _mcast.engine.netns.workloads.probe_process import find
+from _mcast.engine.netns.hosts.commands import find_tool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import run_plan
 from _mcast.plan.build import build
@@ -102,7 +102,7 @@ def main() -> None:
     pairs += [
         (fault, transport) for fault in faults if fault in OVER_UNICAST for transport in ("udpu", "knet")
     ]
-    tools = ("native", "system") if find("corosync") else ("native",)
+    tools = ("native", "system") if find_tool("corosync") else ("native",)
     cases = [(*pair, tool) for pair in pairs for tool in tools]
     head = ("fault", "via", "program", "rings", "quorate", "first", "new rings")
     print("{:<23} {:<5} {:<9} {:<13} {:<10} {:>7} {:>9}".format(*head))

@@ -21,9 +21,9 @@ from pathlib import Path
 
 from _mcast.analysis.observations.model import ClusterFormed, Record
 from _mcast.engine.common.base import Options
+from _mcast.engine.netns.hosts.commands import find_tool
 from _mcast.engine.netns.lab import Lab
 from _mcast.engine.netns.linux.userns import isolate
-from _mcast.engine.netns.workloads.probe_process import find
 from _mcast.plan.build import build
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import load
@@ -180,7 +180,7 @@ def main() -> None:
     parser.add_argument("--messages", default="5/s", help="message rate of each node's application")
     parser.add_argument("--size", type=int, default=200, help="message size in bytes")
     arguments, _ = parser.parse_known_args()
-    tools = ["native", "system"] if find("corosync") else ["native"]
+    tools = ["native", "system"] if find_tool("corosync") else ["native"]
     print("transport nodes   program formed s   sent   kB/s received   kB/s  busy")
     for transport in arguments.transports.split(","):
         for nodes in map(int, arguments.nodes.split(",")):

@@ -11,6 +11,7 @@ from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
 from .source.duration import UNITS
+from .source.duration import parse as parse_duration
 from .source.duration import text as seconds
 from .values import (
     LARGEST_MTU,
@@ -22,7 +23,6 @@ from .values import (
     parse_bandwidth,
     parse_between,
     parse_count,
-    parse_duration,
     parse_expected_querier,
     parse_group,
     parse_host_address,

@@ -38,11 +38,6 @@ The minimum comes from RFC 791. The maximum is just below the limit of a virtual
 _BITS = {"": 1, "k": 1e3, "M": 1e6, "G": 1e9}
 
 
-def parse_duration(value: Any) -> float:
-    """Parse ``250ms``, ``4s``, ``2m``, ``1h`` or ``0`` to seconds."""
-    return duration(value)
-
-
 def parse_length(value: Any) -> float:
     """Parse a duration that must be greater than 0."""
     seconds = duration(value)

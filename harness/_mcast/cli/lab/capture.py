@@ -15,7 +15,7 @@ from _mcast.errors import HostError, write_error
 from _mcast.files import replacing
 from _mcast.net.wire.pcap import SIGNATURE
 from _mcast.output import OutputKind, check_output
-from ..shared.lab_options import lab_option, select_lab
+from ..shared.lab_options import lab_option
 
 _EXAMPLES = """Capture traffic in both directions on a node's interface or a switch port, until you press
 Ctrl-C.
@@ -37,7 +37,7 @@ _PCAP_HEADER_SIZE = 24
 @click.option("-c", "--count", type=click.IntRange(1), help="Stop after this many frames.")
 def command(lab: str | None, place: str, write: str | None, count: int | None) -> None:
     """Capture traffic. Exit with 0 if the capture was ended by Ctrl-C rather than by an error."""
-    device, port, namespaces = client.resolve_capture_point(select_lab(lab), place)
+    device, port, namespaces = client.resolve_capture_point(client.select_lab(lab), place)
     act = partial(capturing.capture_for_user, device, port, count, pcap=write is not None)
     if write == "-" and sys.stdout.isatty():
         raise click.BadParameter(

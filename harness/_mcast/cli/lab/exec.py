@@ -3,7 +3,7 @@
 import click
 
 from _mcast.engine.control import client
-from ..shared.lab_options import lab_option, run_program, select_lab
+from ..shared.lab_options import lab_option, run_program
 
 _EXAMPLES = """Run a program on a node, or in a switch's network namespace.
 
@@ -29,5 +29,5 @@ def command(lab: str | None, node: str, argv: tuple[str, ...]) -> None:
         raise click.UsageError(
             f"no command given; specify the program to run, for example: mcast exec {node} -- ip addr"
         )
-    entered = client.send_request(select_lab(lab), "enter", device=node)
+    entered = client.send_request(client.select_lab(lab), "enter", device=node)
     raise SystemExit(run_program(entered, argv, {}))

@@ -5,7 +5,7 @@ import click
 from _mcast.engine.control import client
 from _mcast.errors import ExitCode
 from _mcast.scenario.source.duration import text as seconds
-from ..shared.lab_options import lab_option, select_lab
+from ..shared.lab_options import lab_option
 
 _EXAMPLES = """Change a running lab. Each STEP can be any step of a scenario timeline, and uses the same
 syntax.
@@ -28,7 +28,7 @@ Examples:
 @click.argument("steps", metavar="[STEP]...", nargs=-1)
 def command(lab: str | None, steps: tuple[str, ...]) -> ExitCode:
     """Apply timeline steps to a persistent lab and print their effects."""
-    name = select_lab(lab)
+    name = client.select_lab(lab)
     if not steps:
         timeline = client.send_request(name, "steps").said["timeline"]
         click.echo(

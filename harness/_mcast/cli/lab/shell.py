@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 from _mcast.engine.control import client
-from ..shared.lab_options import lab_option, run_program, select_lab
+from ..shared.lab_options import lab_option, run_program
 
 
 @click.command(name="shell")
@@ -15,7 +15,7 @@ from ..shared.lab_options import lab_option, run_program, select_lab
 @click.argument("node")
 def command(lab: str | None, node: str) -> None:
     """Open a shell on a node, or in a switch's network namespace. All mcast commands work in the shell."""
-    entered = client.send_request(select_lab(lab), "enter", device=node)
+    entered = client.send_request(client.select_lab(lab), "enter", device=node)
     if "image" in entered.said:  # the user's own shell need not exist in the image
         shell = "/bin/sh"
     else:

@@ -10,7 +10,7 @@ from _mcast.errors import ExitCode
 from _mcast.name_matching import format_names
 from _mcast.reporting.text import grid
 from _mcast.scenario.source.duration import text as seconds
-from ..shared.lab_options import lab_option, select_lab
+from ..shared.lab_options import lab_option
 
 _LOST = ".+"
 """The symbols that indicate packet loss in a reception table.
@@ -40,7 +40,7 @@ Examples:
 @click.argument("streams", metavar="[STREAM]...", nargs=-1)
 def command(lab: str | None, act: str, streams: tuple[str, ...]) -> ExitCode:
     """Start or stop streams, and print a reception table for each active stream."""
-    found = client.send_request(select_lab(lab), "traffic", act=act, streams=streams).said["streams"]
+    found = client.send_request(client.select_lab(lab), "traffic", act=act, streams=streams).said["streams"]
     if not found:
         click.echo("the scenario has no streams", err=True)
     for stream in found:

@@ -20,11 +20,6 @@ def lab_option[Command: Callable[..., object]](command: Command) -> Command:
     return click.option("--lab", metavar="NAME", help=text)(command)
 
 
-def select_lab(name: str | None) -> str:
-    """Return the name of the selected lab. Raises HarnessError."""
-    return client.select_lab(name)
-
-
 def environment(**more: str) -> dict[str, str]:
     """Return the environment variables for a program in a lab.
 

@@ -14,9 +14,10 @@ from _mcast.plan.types.implementations import Made
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.corosync import PlanCorosync
+from ..hosts.commands import find_tool
 from ..linux.interfaces import interface_of
 from ..linux.sockets import INTERFACE
-from .probe_process import SETPRIV, find
+from .probe_process import SETPRIV
 
 _VERSION_TIMEOUT_S = 5.0
 
@@ -32,7 +33,7 @@ def check_tools(plan: Plan) -> None:
         for host in plain:
             packages |= required_programs(plan, tool, host)
         for program, package in packages.items():
-            if find(program) is None:
+            if find_tool(program) is None:
                 missing = f"{tool.name} (tool: system) requires {program}, which is not installed"
                 raise HostError(missing, _install_hint(program, package))
         if set(plain).isdisjoint(tool.hosts):
@@ -73,7 +74,7 @@ def output_of(argv: tuple[str, ...]) -> str:
 
     Return an empty string if the program fails to run or times out. The lab reports such a failure later.
     """
-    path = find(argv[0])
+    path = find_tool(argv[0])
     if path is None:
         return ""
     try:

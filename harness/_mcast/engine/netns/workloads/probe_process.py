@@ -43,11 +43,6 @@ class SandboxAccess(NamedTuple):
     joins_itself: bool
 
 
-def find(program: str) -> str | None:
-    """Return the path of a program, or None if it is not installed."""
-    return find_tool(program)
-
-
 class OutputLines:
     """One output stream of a process, split into lines."""
 
@@ -208,7 +203,7 @@ def _descendants(ancestor: int) -> list[int]:
 
 def _host_command(argv: Sequence[str]) -> tuple[str, ...]:
     """Return the command that runs one of this host's programs until the lab exits."""
-    paths = [find(name) for name in (SETPRIV, argv[0])]
+    paths = [find_tool(name) for name in (SETPRIV, argv[0])]
     for name, path in zip((SETPRIV, argv[0]), paths, strict=True):
         if path is None:
             raise HostError(f"{name} is not installed", f"install {name}")

@@ -83,7 +83,7 @@ def test_command_line_is_built_for_each_tool_and_role(plan, settings, role, word
 )
 def test_missing_program_error_includes_hint(plan, monkeypatch, missing, settings, cure):
     monkeypatch.setattr(
-        installed_programs, "find", lambda name: None if name == missing else f"/usr/bin/{name}"
+        installed_programs, "find_tool", lambda name: None if name == missing else f"/usr/bin/{name}"
     )
     with pytest.raises(HostError) as caught:
         check_tools(replace(plan, tools=(tool(**settings),)))
@@ -92,7 +92,7 @@ def test_missing_program_error_includes_hint(plan, monkeypatch, missing, setting
 
 
 def test_native_tools_need_no_program(plan, monkeypatch):
-    monkeypatch.setattr(installed_programs, "find", lambda name: None)
+    monkeypatch.setattr(installed_programs, "find_tool", lambda name: None)
     check_tools(replace(plan, tools=(tool(made=Made.NATIVE),)))
 
 
@@ -122,7 +122,7 @@ def test_corosync_without_required_transport_is_reported_before_lab_starts(
     corosync = tmp_path / "corosync"
     corosync.write_text(BUILT.format(features=features), encoding="utf-8")
     corosync.chmod(0o755)
-    monkeypatch.setattr(installed_programs, "find", lambda name: str(tmp_path / name))
+    monkeypatch.setattr(installed_programs, "find_tool", lambda name: str(tmp_path / name))
     ring = replace(plan, tools=(tool(kind=PlanCorosync, transport=transport),))
     if not lacking:
         check_tools(ring)
