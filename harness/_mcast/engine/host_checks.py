@@ -7,7 +7,6 @@ host and leave nothing behind. Each failed check includes a suggested fix and th
 import os
 import platform
 import shutil
-import sys
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -56,7 +55,6 @@ _MANY_NODES = 1000
 _SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin"
 """Directories for administrative tools, which are often missing from an ordinary user's PATH."""
 _KEYRINGS = Path("/usr/share/keyrings")
-_PYTHON_FLOOR = (3, 15)
 _PER_NAMESPACE_NETFILTER = (5, 3)
 """The first kernel version in which bridge-nf-call-iptables is per network namespace."""
 
@@ -93,14 +91,6 @@ def _system_checks() -> Iterator[Finding]:
         needed=True,
         cure="run on Linux, or in a Linux virtual machine",
         cost="labs and the live network tools are unavailable; all other commands work",
-    )
-    yield Finding(
-        name="Python",
-        ok=sys.version_info >= _PYTHON_FLOOR,
-        detail=platform.python_version(),
-        needed=True,
-        cure="install Python 3.15 or later",
-        cost="no mcast command can run",
     )
 
 

@@ -199,7 +199,7 @@ def test_doctor_exit_code_and_hints_match_its_findings(mcast: Mcast) -> None:
 
     found = {finding["name"]: finding for finding in json.loads(as_json.out)}
     assert plain.code is as_json.code
-    assert found["Python"]["ok"]
+    assert found["Linux"]["ok"]
     assert (plain.code is ExitCode.PASSED) == all(
         finding["ok"] for finding in found.values() if finding["needed"]
     )
