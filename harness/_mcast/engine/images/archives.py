@@ -4,20 +4,18 @@ import io
 import lzma
 import tarfile
 import zlib
+from compression.zstd import ZstdError
 from pathlib import Path
 
 from _mcast.errors import ImageError
 from . import containers, limits
 from .prepared import PreparedImage
-from .workspace import Workspace, require_tools
-
-_ZSTD_MAGIC = b"\x28\xb5\x2f\xfd"
+from .workspace import Workspace
 
 
 def unpack_archive(path: Path, workspace: Workspace) -> PreparedImage:
     """Unpack the image in an archive, which may be compressed."""
     workspace.on_progress("reading the archive")
-    path = _decompress_zstd(path, workspace)
     try:
         with tarfile.open(path) as archive:
             limits.check_size(member.size for member in archive)
@@ -28,7 +26,7 @@ def unpack_archive(path: Path, workspace: Workspace) -> PreparedImage:
                 return containers.unpack_local("docker-archive", uncompressed, workspace)
             if containers.LAYOUT_FILE in names:
                 return containers.unpack_local("oci", _extract_layout(path, archive, workspace), workspace)
-    except (tarfile.TarError, EOFError, zlib.error, lzma.LZMAError) as error:
+    except (tarfile.TarError, EOFError, zlib.error, lzma.LZMAError, ZstdError) as error:
         raise ImageError("the file is truncated or is not a tar archive; save the image again") from error
     raise ImageError(
         "the archive has no manifest, so it is truncated or is not a container image; create it with "
@@ -36,21 +34,11 @@ def unpack_archive(path: Path, workspace: Workspace) -> PreparedImage:
     )
 
 
-def _decompress_zstd(path: Path, workspace: Workspace) -> Path:
-    """Return an archive that ``tarfile`` can read. Other formats than zstd are returned unchanged."""
-    with path.open("rb") as file:
-        if file.read(len(_ZSTD_MAGIC)) != _ZSTD_MAGIC:
-            return path
-    require_tools("zstd")
-    uncompressed = workspace.folder / "zstd/image.tar"
-    uncompressed.parent.mkdir()
-    command = ("zstd", "--decompress", "--quiet", "-o", str(uncompressed), str(path))
-    workspace.run("decompressing the archive", command, output=uncompressed.parent)
-    return uncompressed
-
-
 def _decompress(path: Path, archive: tarfile.TarFile, workspace: Workspace) -> Path:
-    """Return an uncompressed archive, because skopeo 1.9 fails on some valid gzip files."""
+    """Return an uncompressed archive, because skopeo 1.9 fails on some valid gzip files.
+
+    tar would also need a separate program for each compression format.
+    """
     if isinstance(archive.fileobj, io.BufferedReader):
         return path
     uncompressed = workspace.folder / "uncompressed.tar"
@@ -66,6 +54,7 @@ def _extract_layout(path: Path, archive: tarfile.TarFile, workspace: Workspace) 
         raise ImageError("the OCI archive has a link or a special file outside its layers; save it again")
     layout = workspace.folder / "extracted"
     layout.mkdir()
-    command = ("tar", "--no-same-owner", "--no-same-permissions", "-C", layout.name, "-xf", str(path))
+    source = _decompress(path, archive, workspace)
+    command = ("tar", "--no-same-owner", "--no-same-permissions", "-C", layout.name, "-xf", str(source))
     workspace.run("extracting the archive", command, output=layout)
     return layout

@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+from compression import zstd
 from pathlib import Path
 
 import pytest
@@ -55,10 +56,16 @@ def test_layout_with_zstd_layers_is_unpacked() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("zstd"), reason="zstd is not installed; fix: apt-get install zstd")
 def test_zstd_archive_with_two_tags_is_unpacked() -> None:
     convert("docker-archive:app.tar:app:1", "--additional-tag=app:latest")
-    subprocess.run(["zstd", "--quiet", "app.tar"], check=True)
+    Path("app.tar.zst").write_bytes(zstd.compress(Path("app.tar").read_bytes()))
+    assert_complete("archive:app.tar.zst")
+
+
+@pytest.mark.slow
+def test_zstd_oci_archive_is_unpacked() -> None:
+    convert("oci-archive:app.tar")
+    Path("app.tar.zst").write_bytes(zstd.compress(Path("app.tar").read_bytes()))
     assert_complete("archive:app.tar.zst")
 
 
