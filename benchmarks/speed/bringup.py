@@ -36,13 +36,7 @@ from pathlib import Path
 
 from _mcast.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec
 from _mcast.engine.netns.linux import link_states, messages
-from _mcast.engine.netns.linux.namespaces import (
-    CLONE_NEWNET,
-    create_namespace,
-    inside,
-    raise_fd_limit,
-    unshare,
-)
+from _mcast.engine.netns.linux.namespaces import CLONE_NEWNET, create_namespace, inside, raise_fd_limit
 from _mcast.engine.netns.linux.netlink import NetlinkSocket
 from benchmarks.speed.peers.bare_netlink import BareNetwork
 
@@ -298,7 +292,7 @@ METHODS: dict[str, Callable[[Size], Sample]] = {
 def child(method: str, size: Size) -> None:
     """Take one measurement and print it as JSON. The caller must start this process in new namespaces."""
     raise_fd_limit()
-    unshare(CLONE_NEWNET)
+    os.unshare(CLONE_NEWNET)
     sample = METHODS.get(method, measure_nothing)(size)
     print(json.dumps({"ready_s": sample.ready_s, "down_s": sample.down_s, "pss_mb": sample.pss_mb}))
 

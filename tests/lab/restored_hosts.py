@@ -14,7 +14,6 @@ from pathlib import Path
 
 from _mcast.engine.netns.hosts.commands import run_commands
 from _mcast.engine.netns.linux.tools import PATH
-from _mcast.net.sockets.system_calls import setns, unshare
 from _mcast_site.collect import state
 from _mcast_site.collect.agent import answer_all
 from _mcast_site.collect.archive import Collection, write_archive
@@ -64,7 +63,7 @@ def shell(script):
 
 
 def new_namespace():
-    unshare(CLONE_NEWNET)
+    os.unshare(CLONE_NEWNET)
     return os.open("/proc/self/ns/net", os.O_RDONLY)
 
 
@@ -82,12 +81,12 @@ class Namespace:
         self.connect(name for name in adapters if name not in unplugged)
 
     def connect(self, adapters, link_state="up"):
-        setns(self.far, CLONE_NEWNET)
+        os.setns(self.far, CLONE_NEWNET)
         shell("\n".join(f"ip link set dev {name} {link_state}" for name in adapters))
         self.enter()
 
     def enter(self):
-        setns(self.near, CLONE_NEWNET)
+        os.setns(self.near, CLONE_NEWNET)
 
     def build(self, script):
         """Run plain commands, and fail if one of them fails."""

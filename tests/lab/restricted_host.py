@@ -10,14 +10,14 @@ import os
 import sys
 from pathlib import Path
 
-from _mcast.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWUSER, mount, unshare
+from _mcast.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWUSER, mount
 
 NOBODY = 65534
 
 
 def main(lack, *arguments):
     user, group = os.geteuid(), os.getegid()
-    unshare(CLONE_NEWUSER | CLONE_NEWNS)
+    os.unshare(CLONE_NEWUSER | CLONE_NEWNS)
     if lack == "no-user-namespaces":
         Path("/proc/sys/user/max_user_namespaces").write_text("0", encoding="ascii")
     else:

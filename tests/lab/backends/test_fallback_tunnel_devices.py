@@ -1,11 +1,12 @@
 """Labs run on hosts where the modules sit, ipip or gre add devices to every new network namespace."""
 
+import os
 from pathlib import Path
 
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
-from _mcast.engine.netns.linux import messages, namespaces
+from _mcast.engine.netns.linux import messages
 from _mcast.engine.netns.linux.netlink import NetlinkSocket
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
@@ -32,16 +33,18 @@ expect: [{{deliver: four, result: all, until: 10s}}, {{deliver: six, result: all
 
 @pytest.fixture
 def _devices_everywhere(monkeypatch: pytest.MonkeyPatch) -> None:
-    unshare = namespaces.unshare
+    unshare = os.unshare
 
     def unshare_and_fill(flags: int) -> None:
         unshare(flags)
+        if flags != os.CLONE_NEWNET:
+            return
         with NetlinkSocket() as netlink:
             for number, name in enumerate(NAMES, 1):
                 # Index 0 lets the kernel choose, as it does for a module's devices.
                 netlink.request((messages.new_bridge(0, name, f"02:00:00:00:77:{number:02x}", 1500, {}),))
 
-    monkeypatch.setattr(namespaces, "unshare", unshare_and_fill)
+    monkeypatch.setattr(os, "unshare", unshare_and_fill)
 
 
 @pytest.mark.usefixtures("_devices_everywhere")

@@ -20,7 +20,7 @@ DEVICES = ("null", "zero", "full", "random", "urandom", "tty", "ptmx", "net/tun"
 
 
 def enter_copy(folder, needed):
-    kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET)
+    os.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWNET)
     kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_PRIVATE)
     kernel.mount("tmpfs", folder, "tmpfs")
     os.chdir(folder)

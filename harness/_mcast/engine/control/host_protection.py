@@ -64,7 +64,7 @@ def protect_host() -> str:
     files = host_files()
     try:
         if files:
-            kernel.unshare(kernel.CLONE_NEWNS)
+            os.unshare(kernel.CLONE_NEWNS)
             kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # the host keeps its own files
             _hide(files)
     except OSError as error:

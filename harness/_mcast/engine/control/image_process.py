@@ -61,7 +61,7 @@ class ImageProcess:
         if self.sole_owner:
             # In a user namespace, the owner of the files appears as the image's user.
             kernel.set_dumpable()
-            kernel.unshare(kernel.CLONE_NEWUSER)
+            os.unshare(kernel.CLONE_NEWUSER)
             Path("/proc/self/setgroups").write_bytes(b"deny")
             Path("/proc/self/uid_map").write_bytes(b"%d %d 1" % (self.uid, uid))
             Path("/proc/self/gid_map").write_bytes(b"%d %d 1" % (self.gid, gid))

@@ -132,7 +132,7 @@ def _enter(kind: str, namespaces: Mapping[str, int]) -> None:
     descriptor = namespaces.get(kind)
     if descriptor is None or os.fstat(descriptor).st_ino == os.stat(f"/proc/self/ns/{kind}").st_ino:  # noqa: PTH116
         return
-    kernel.setns(descriptor, NAMESPACE_KINDS[kind])
+    os.setns(descriptor, NAMESPACE_KINDS[kind])
 
 
 def _run_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Iterable[int]) -> NoReturn:

@@ -27,7 +27,7 @@ from _mcast.engine.virtual.guest_images import restore_attributes
 from _mcast.engine.virtual.job import Job, internal_error
 from _mcast.engine.virtual.shared_folders import declare_shared
 from _mcast.errors import HarnessError, LabError
-from _mcast.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWPID, mount, setns, sleep_until, unshare
+from _mcast.net.sockets.system_calls import CLONE_NEWNS, CLONE_NEWPID, mount, sleep_until
 
 _POLL_INTERVAL_S = 1.0
 """The polling interval, in seconds of virtual time.
@@ -82,7 +82,7 @@ def serve(machine: Path) -> None:
     own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
     for number in count(_save_kernel()):
         job, following = Job.of(machine, number), Job.of(machine, number + 1)
-        unshare(CLONE_NEWPID)  # gives repeatable PIDs, and all processes exit with the first
+        os.unshare(CLONE_NEWPID)  # gives repeatable PIDs, and all processes exit with the first
         running = os.fork()
         if running == 0:
             try:
@@ -91,7 +91,7 @@ def serve(machine: Path) -> None:
                 job.end(internal_error())
             finally:
                 os._exit(0)
-        setns(own, CLONE_NEWPID)
+        os.setns(own, CLONE_NEWPID)
         if killer := _wait(running, following):
             job.end(LabError(f"the lab was killed by signal {killer}"))
         while not following.is_wanted():
@@ -174,7 +174,7 @@ def _record(recorder: Recorder, record: Record) -> None:
 
 def _reset_state(seed: int, date_s: int) -> None:
     """Set the lab's scheduling policy, clocks and random seed, so that the results are reproducible."""
-    unshare(CLONE_NEWNS)
+    os.unshare(CLONE_NEWNS)
     mount("proc", "/proc", "proc")
     # With normal scheduling, the next process to run depends on what ran before, and timer slack delays
     # wake-ups.

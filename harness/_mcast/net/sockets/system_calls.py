@@ -1,7 +1,7 @@
 """Wrappers for Linux system calls that Python may not provide.
 
 Each wrapper acts on the calling thread and raises OSError on failure. Some of the system calls have no
-function in Python 3.11. Others are missing from interpreters that were compiled against old kernel headers,
+function in Python. Others are missing from interpreters that were compiled against old kernel headers,
 such as the conda-forge builds, even when the running kernel supports the calls. This module can be imported
 on any operating system.
 """
@@ -89,16 +89,6 @@ def memfd_create(name: str) -> int:
 
     with tempfile.TemporaryFile() as file:
         return os.dup(file.fileno())
-
-
-def unshare(flags: int) -> None:
-    """Move the thread into new namespaces (unshare(2)). CLONE_NEWPID affects only future children."""
-    _check(_libc().unshare(ctypes.c_int(flags)))
-
-
-def setns(fd: int, kind: int) -> None:
-    """Move the thread into the namespace ``fd`` (setns(2)). CLONE_NEWPID affects only future children."""
-    _check(_libc().setns(ctypes.c_int(fd), ctypes.c_int(kind)))
 
 
 def mount(source: str | None, target: str, kind: str | None, flags: int = 0, options: str = "") -> None:

@@ -15,8 +15,7 @@ from functools import cache
 from pathlib import Path
 
 from _mcast.errors import HostError
-from _mcast.net.sockets import system_calls
-from _mcast.net.sockets.system_calls import CLONE_NEWNET, unshare
+from _mcast.net.sockets.system_calls import CLONE_NEWNET
 
 PREFERRED_FD_LIMIT = 65536
 """The preferred limit on open file descriptors for a lab process.
@@ -53,7 +52,7 @@ comes first, because changing it also changes accept_redirects.
 
 def setns(fd: int) -> None:
     """Move the calling thread into the network namespace ``fd`` (setns(2)). Raises OSError."""
-    system_calls.setns(fd, CLONE_NEWNET)
+    os.setns(fd, CLONE_NEWNET)
 
 
 def current_namespace() -> int:
@@ -86,7 +85,7 @@ def creating_namespaces() -> Iterator[Callable[[], int]]:
 
     def create() -> int:
         try:
-            unshare(CLONE_NEWNET)
+            os.unshare(CLONE_NEWNET)
         except OSError as error:
             raise _host_error(error) from error
         for path, value in _find_inherited_settings():

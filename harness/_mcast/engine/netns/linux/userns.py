@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from _mcast.errors import HostError
-from _mcast.net.sockets.system_calls import CLONE_NEWNET, CLONE_NEWNS, CLONE_NEWUSER, unshare
+from _mcast.net.sockets.system_calls import CLONE_NEWNET, CLONE_NEWNS, CLONE_NEWUSER
 from . import error_hints
 from .namespaces import create_namespace, current_namespace, setns
 
@@ -64,7 +64,7 @@ def isolate() -> None:
         enter_user_namespace()
         return
     try:
-        unshare(CLONE_NEWNET)
+        os.unshare(CLONE_NEWNET)
     except OSError as error:
         raise explain_refusal(error.errno or 0) from error
 
@@ -116,7 +116,7 @@ def enter_user_namespace() -> None:
             "run as root, or call _mcast.engine.netns.linux.userns.isolate() before any thread starts",
         )
     try:
-        unshare(CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWNS)
+        os.unshare(CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWNS)
         Path("/proc/self/setgroups").write_text("deny", encoding="utf-8")
         Path("/proc/self/uid_map").write_text(f"0 {uid} 1", encoding="utf-8")
         Path("/proc/self/gid_map").write_text(f"0 {gid} 1", encoding="utf-8")

@@ -90,7 +90,7 @@ class Daemons:
     def _enter(self, host: str) -> None:
         """Turn the new process into a process of the host, which sees none of this machine's daemon state."""
         setns(self._namespaces[host])
-        kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWUTS)
+        os.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWUTS)
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)
         socket.sethostname(host)
         mounts = PrivateMounts()

@@ -102,8 +102,8 @@ def _mount_own_cgroup() -> int:
     """Return a descriptor of this process's cgroup, whether or not the hierarchy is mounted anywhere."""
     with Path("/proc/self/ns/cgroup").open("rb") as original:
         # A mount from the initial namespace would reset the options of the host's hierarchy.
-        kernel.unshare(kernel.CLONE_NEWCGROUP)
+        os.unshare(kernel.CLONE_NEWCGROUP)
         try:
             return kernel.anonymous_mount("cgroup2")
         finally:
-            kernel.setns(original.fileno(), kernel.CLONE_NEWCGROUP)
+            os.setns(original.fileno(), kernel.CLONE_NEWCGROUP)

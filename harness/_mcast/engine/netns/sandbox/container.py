@@ -89,7 +89,7 @@ class Container:
             os.setpgid(0, 0)
             assert self._root_members is not None
             os.write(self._root_members, b"0")  # the label must show the same cgroups as systemd sees
-            kernel.unshare(kernel.CLONE_NEWCGROUP)
+            os.unshare(kernel.CLONE_NEWCGROUP)
             channel.send_success(parent, [spawning.open_namespace("cgroup")])
             join_namespaces({kind: item for kind, item in self.namespaces.items() if kind != "cgroup"})
             os.chdir(process.directory)
@@ -99,7 +99,7 @@ class Container:
         label = create_label()
         with _children_in(self.namespaces["pid"]):
             if not self._is_booted:
-                kernel.setns(self.namespaces["mnt"], kernel.CLONE_NEWNS)
+                os.setns(self.namespaces["mnt"], kernel.CLONE_NEWNS)
                 return spawning.spawn(argv, process, streams), label
             program, errors = spawning.fork(become_booted_program)
         with errors:
@@ -112,7 +112,7 @@ class Container:
         """Call a function that sees /proc as the programs do. Its result must consist of built-in types."""
 
         def write_result(parent: socket.socket) -> None:
-            kernel.setns(self.namespaces["mnt"], kernel.CLONE_NEWNS)
+            os.setns(self.namespaces["mnt"], kernel.CLONE_NEWNS)
             marshal.dump(function(), file)
             file.flush()
             channel.send_success(parent, [file.fileno()])
@@ -144,7 +144,7 @@ class Container:
         signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel then collects the orphans
         if cgroup is not None:
             os.write(os.open("cgroup.procs", os.O_WRONLY, dir_fd=cgroup), b"0")
-            kernel.unshare(kernel.CLONE_NEWCGROUP)
+            os.unshare(kernel.CLONE_NEWCGROUP)
         close_all_but(parent.fileno(), console)
         kernel_folders.mount_for_container(is_booted=self._is_booted)
         namespaces = [spawning.open_namespace(kind) for kind in self._kinds]
@@ -183,13 +183,13 @@ def _children_in(namespace: int | None) -> Iterator[None]:
     """Create the children of a ``with`` block in a PID namespace, or in a new one if it is None."""
     with Path("/proc/self/ns/pid").open("rb") as own:
         if namespace is None:
-            kernel.unshare(kernel.CLONE_NEWPID)
+            os.unshare(kernel.CLONE_NEWPID)
         else:
-            kernel.setns(namespace, kernel.CLONE_NEWPID)
+            os.setns(namespace, kernel.CLONE_NEWPID)
         try:
             yield
         finally:
-            kernel.setns(own.fileno(), kernel.CLONE_NEWPID)
+            os.setns(own.fileno(), kernel.CLONE_NEWPID)
 
 
 def _receive_descriptors(child: socket.socket, kinds: Sequence[str]) -> dict[str, int]:

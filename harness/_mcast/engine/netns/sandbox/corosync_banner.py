@@ -33,7 +33,7 @@ def _run_in_image(root: Path) -> str | None:
         isolate()
         if protect_host():
             return None
-        kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWIPC | kernel.CLONE_NEWUTS | kernel.CLONE_NEWPID)
+        os.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWIPC | kernel.CLONE_NEWUTS | kernel.CLONE_NEWPID)
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)
         enter_image(root)
     except HostError, OSError:

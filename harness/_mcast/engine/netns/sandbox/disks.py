@@ -110,8 +110,8 @@ class Disk:
                 self.add_file(file, content, is_executable=is_executable)
 
     def _enter_new_root(self) -> None:
-        kernel.setns(self._home, kernel.CLONE_NEWNS)
-        kernel.unshare(kernel.CLONE_NEWNS)
+        os.setns(self._home, kernel.CLONE_NEWNS)
+        os.unshare(kernel.CLONE_NEWNS)
         if self.image is None:
             self._enter_host()
         else:

@@ -109,7 +109,7 @@ def clean_dev() -> None:
 
 def mount_for_container(*, is_booted: bool) -> None:
     """Continue in a copy of the mount namespace, whose kernel folders show this process's namespaces."""
-    kernel.unshare(kernel.CLONE_NEWNS)
+    os.unshare(kernel.CLONE_NEWNS)
     with host_protection.keeping_files_hidden():
         _replace_mounts("proc", "/proc")
         _replace_mounts("sysfs", "/sys")

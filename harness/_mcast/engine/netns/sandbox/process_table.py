@@ -51,7 +51,7 @@ def innermost_id(process: int) -> int:
 def create_label() -> int:
     """Give this process and its future children a new label. Return 0 if the kernel has no cgroups."""
     try:
-        kernel.unshare(kernel.CLONE_NEWCGROUP)
+        os.unshare(kernel.CLONE_NEWCGROUP)
     except OSError:
         return 0
     return _read_label("self")

@@ -209,7 +209,7 @@ class _Init:
         self._programs = process_table.ProcessTable()
         self._cgroups: cgroups.LabCgroups | None = None
         self._umask = os.umask(_IMAGE_UMASK)
-        kernel.unshare(kernel.CLONE_NEWNS)  # a namespace that this process is allowed to return to
+        os.unshare(kernel.CLONE_NEWNS)  # a namespace that this process is allowed to return to
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # do not propagate mounts to the host
         if (isolation.AGENT_FOLDER / "pacemakerd").exists():
             with suppress(OSError):  # Pacemaker reports the missing agent if it needs it
@@ -309,7 +309,7 @@ class _Init:
 
     def _enter(self, device: str) -> None:
         for kind, descriptor in self._namespaces[device].items():
-            kernel.setns(descriptor, NAMESPACE_KINDS[kind])
+            os.setns(descriptor, NAMESPACE_KINDS[kind])
         os.umask(self._umask if self._disks[device].image is None else _IMAGE_UMASK)
 
     def _create(self, request: CreateSandbox, network: int) -> Mapping[str, int]:
@@ -322,9 +322,9 @@ class _Init:
             self._disks[device] = Disk(request.image, self._settings, self._home)
             self._disks[device].create(device, self._hosts)
         mounts = self._disks[device].mounts
-        kernel.setns(network, kernel.CLONE_NEWNET)
+        os.setns(network, kernel.CLONE_NEWNET)
         if not request.is_running:
-            kernel.unshare(kernel.CLONE_NEWUTS | kernel.CLONE_NEWIPC)
+            os.unshare(kernel.CLONE_NEWUTS | kernel.CLONE_NEWIPC)
             socket.sethostname(device[:_MAX_HOSTNAME_LENGTH])
         if request.image is not None:
             mounts.restore_run_folders()

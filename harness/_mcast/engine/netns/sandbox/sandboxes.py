@@ -328,7 +328,7 @@ class _InitProcess:
         between = os.fork()
         if not between:
             try:
-                kernel.unshare(kernel.CLONE_NEWPID)
+                os.unshare(kernel.CLONE_NEWPID)
                 if not os.fork():
                     init.run(control, exits, hosts, settings, read_only)
             except OSError as error:

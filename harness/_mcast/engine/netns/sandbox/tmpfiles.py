@@ -23,7 +23,7 @@ def find_tmpfiles_folders() -> tuple[PackageFolder, ...]:
 
 
 def _create_and_list(program: str) -> tuple[PackageFolder, ...]:
-    kernel.unshare(kernel.CLONE_NEWNS)
+    os.unshare(kernel.CLONE_NEWNS)
     for prefix in _PREFIXES:
         kernel.mount("tmpfs", prefix, "tmpfs", options="mode=755")
     Path("/run/lock").mkdir()
