@@ -25,7 +25,7 @@ from .build import build
 from .neighbour_assumptions import with_unplanned_steps
 from .step_window import Steps, StepWindow
 from .topology.ipv6 import has_ipv6
-from .topology.links import Cable, host_cable, link_cable
+from .topology.links import Cable, link_cable
 from .types.live_ports import address_only_interfaces
 from .types.model import End, Plan
 
@@ -176,7 +176,7 @@ def all_link_ends(plan: Plan) -> tuple[Cable, ...]:
     """Return every link in the network as a pair of link ends, the form that ``Plan.relayed`` uses."""
     unwired = address_only_interfaces(plan.live_ports)
     hosts = (host for host in plan.hosts if host.name not in unwired)
-    own = (host_cable(host) for host in hosts if not plan.switch(host.switch).is_bond)
+    own = (host.cable for host in hosts if not plan.switch(host.switch).is_bond)
     return (*own, *map(link_cable, plan.links))
 
 

@@ -150,7 +150,7 @@ class NetworkState:
         self._far: dict[End, End] = {}
         self._link_of: dict[End, PlanLink] = {}
         for host in self.plan.hosts:
-            self._join(End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
+            self._join(*host.cable)
         for link in self.plan.links:
             near, far = (End(device=name, port=port) for name, port in (link.a, link.b))
             self._join(near, far)

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from _mcast.scenario.sections.switch_tree import SwitchTree
 from ..topology.bonds import HOST_PORT
-from ..topology.links import host_cable, link_cable
+from ..topology.links import link_cable
 from ..topology.network import PlannedNetwork
 from ..topology.ports import Place
 from ..topology.spanning_tree import SpanningTree, TreeSettings
@@ -89,8 +89,8 @@ class NetworkUnion:
                 if far in self._device_ends:
                     found[near] = self._device_ends[far]
         # A lab identifies the link of a Linux host's adapter by the port that it has in the initial state.
-        first_ports = {host.name: host_cable(host)[1] for host in self.initial.network.hosts}
-        own_ports = {host.name: host_cable(host)[1] for host in state.network.hosts}
+        first_ports = {host.name: host.cable[1] for host in self.initial.network.hosts}
+        own_ports = {host.name: host.cable[1] for host in state.network.hosts}
         for port in state.network.wiring.live_ports:
             for member in port.members:
                 found[own_ports[member.host]] = first_ports[member.host]

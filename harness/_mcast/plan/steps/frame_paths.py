@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from ..resolve.device_names import chassis_of
 from ..resolve.reachability import breadth_first_search
 from ..topology.bonds import HOST_PORT, PlannedBond
-from ..topology.links import host_cable, link_cable
+from ..topology.links import link_cable
 from ..types.impairment import FrameKind
 from ..types.model import Action, ActionKind, End, ImpairedEnd, PlanHost, PlanLink
 from .mii_monitor import select_member
@@ -27,7 +27,7 @@ class FramePaths:
         bonds: Sequence[PlannedBond] = (),
     ) -> None:
         links = (*links, *(link for bond in bonds for link in bond.all_links))
-        cables = [(host_cable(host), host.up) for host in hosts]
+        cables = [(host.cable, host.up) for host in hosts]
         cables += [(link_cable(link), link.up) for link in links]
         self._peers: dict[End, End] = {}
         self._ports: dict[str, list[End]] = defaultdict(list)

@@ -6,7 +6,7 @@ from functools import cached_property
 from _mcast.net.protocols.dialect import Dialect
 from ..resolve.names import DoubtfulWarning, Loc
 from ..settings.firewall import PlanWarning
-from ..topology.links import Cable, describe_link, host_cable, link_cable
+from ..topology.links import Cable, describe_link, link_cable
 from ..topology.network import PlannedNetwork
 from ..types.impairment import format_bandwidth, without_redundant_limits
 from ..types.model import End, ImpairedEnd
@@ -35,7 +35,7 @@ class NoOpDetector:
 
     @cached_property
     def _plugged(self) -> dict[frozenset[End], bool]:
-        hosts = {frozenset(host_cable(host)): host.up for host in self._network.hosts}
+        hosts = {frozenset(host.cable): host.up for host in self._network.hosts}
         links = {frozenset(link_cable(link)): link.up or link.blocked for link in self._network.links}
         bonded = {frozenset(link_cable(link)): link.up for bond in self._network.bonds for link in bond.links}
         return hosts | links | bonded

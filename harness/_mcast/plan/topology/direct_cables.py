@@ -18,7 +18,6 @@ from ..resolve.names import ErrorCollector, Names, read_names
 from ..types.model import ActionKind, End, Plan
 from .cables import laid_out
 from .interfaces import NodeInterface, list_node_interfaces
-from .links import host_cable
 
 _Cable = tuple[NodeInterface, NodeInterface]
 
@@ -145,15 +144,15 @@ def with_shared_carriers(plan: Plan) -> Plan:
     down: set[End] = set()
     for host in plan.hosts:
         if is_cable(host.switch):
-            halves.setdefault(host.switch, []).append(host_cable(host))
-            down.update(() if host.up else host_cable(host))
+            halves.setdefault(host.switch, []).append(host.cable)
+            down.update(() if host.up else host.cable)
     if not halves:
         return plan
     whole: dict[End, tuple[End, ...]] = {}
     for first, second in halves.values():
         whole |= dict.fromkeys((*first, *second), (*first, *second))
     hosts = tuple(
-        replace(host, up=False) if down.intersection(whole.get(host_cable(host)[0], ())) else host
+        replace(host, up=False) if down.intersection(whole.get(host.cable[0], ())) else host
         for host in plan.hosts
     )
     actions = []

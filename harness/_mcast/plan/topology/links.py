@@ -46,18 +46,13 @@ def resolve(impairment: written.Frames) -> Impairment:
     )
 
 
-def host_cable(host: PlanHost) -> Cable:
-    """Return a host's link, with the host's end first."""
-    return End(device=host.name, port="eth0"), End(device=host.switch, port=host.port)
-
-
 def host_cables(hosts: Iterable[PlanHost], bonds: Sequence[PlannedBond]) -> tuple[Cable, ...]:
     """Return the links of all hosts, each with the host's end first.
 
     For a host with a bond, the result contains the bond's member links.
     """
     bonded = {bond.host for bond in bonds}
-    own = (host_cable(host) for host in hosts if host.name not in bonded)
+    own = (host.cable for host in hosts if host.name not in bonded)
     return (*own, *(link_cable(link) for bond in bonds for link in bond.links))
 
 

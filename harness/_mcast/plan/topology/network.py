@@ -49,7 +49,7 @@ from ..types.routing import PlanRoute
 from .aggregates import Aggregate, describe_bond, with_negotiation_times
 from .bonds import PlannedBond
 from .default_subnets import with_default_subnets
-from .links import host_cable, impaired_at_start, link_cable
+from .links import impaired_at_start, link_cable
 from .loops import find_loops
 from .numbered_device import NumberedDevice
 from .numbering import NumberedDevices, number_devices
@@ -253,7 +253,7 @@ def _aggregates(
     for host in hosts if bonds else ():
         bond = bonds.get(host.name)
         if bond is not None and bond.is_aggregate:
-            yield Aggregate(host=host.name, written=bond, ends=host_cable(host))
+            yield Aggregate(host=host.name, written=bond, ends=host.cable)
     bridges = {device.name: switch.bond for device, switch in devices.switches if switch.bond is not None}
     for link, _ in links if bridges else ():
         bond = bridges.get(link.a[0])

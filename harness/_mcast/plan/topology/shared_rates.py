@@ -6,7 +6,6 @@ from dataclasses import replace
 from ..types.impairment import Impairment, physical_link
 from ..types.live_ports import address_only_interfaces
 from ..types.model import End, ImpairedEnd, Plan
-from .links import host_cable
 
 
 def with_shared_rates(plan: Plan) -> Plan:
@@ -14,7 +13,7 @@ def with_shared_rates(plan: Plan) -> Plan:
     if not any(impairment.rate_bit_s for end in plan.impaired_ever for impairment in end.impairments):
         return plan
     without_adapter = address_only_interfaces(plan.live_ports)
-    cables = [host_cable(host) for host in plan.hosts if host.name not in without_adapter]
+    cables = [host.cable for host in plan.hosts if host.name not in without_adapter]
     directions: dict[tuple[str, ...], list[End]] = {}
     for cable in cables:
         for near, far in (cable, cable[::-1]):

@@ -294,6 +294,11 @@ class PlanHost:
         return tuple(address for address in addresses if address is not None)
 
     @property
+    def cable(self) -> tuple[End, End]:
+        """The two ends of the host's link, with the host's end first."""
+        return End(device=self.name, port="eth0"), End(device=self.switch, port=self.port)
+
+    @property
     def subnet(self) -> IPv4Network | None:
         """The interface's own subnet, or None if the interface is in the plan's common subnet."""
         return IPv4Network((self.address, self.prefix_length), strict=False) if self.prefix_length else None

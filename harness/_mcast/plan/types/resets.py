@@ -55,7 +55,7 @@ class ResetTracker:
     def __init__(self, plan: Plan) -> None:
         self._plan = plan
         self._hosts = {host.name: host for host in plan.hosts}
-        self._ports = {_link(host)[1]: host for host in plan.hosts}
+        self._ports = {host.cable[1]: host for host in plan.hosts}
         self._reset: set[str] = set()
         """The interfaces of the nodes that are off after a reset."""
         self._stopped: set[str] = set()
@@ -161,7 +161,7 @@ class ResetTracker:
             if (host := self._ports.get(end)) is not None:
                 self._plugged[host.name] = _LINK_STATES[action.kind]
                 if host.name in self._reset:
-                    unpowered.update(_link(host))
+                    unpowered.update(host.cable)
         if not unpowered:
             return action
         ends = tuple(end for end in action.ends if end not in unpowered)
@@ -170,7 +170,7 @@ class ResetTracker:
     def _set_links(self, change: PowerChange, interfaces: Iterable[PlanHost]) -> list[Action]:
         kind, state = (ActionKind.LINK_UP, "up") if change.on else (ActionKind.LINK_DOWN, "down")
         return [
-            replace(_action(change, kind, f"link of {host.name} {state}"), ends=_link(host))
+            replace(_action(change, kind, f"link of {host.name} {state}"), ends=host.cable)
             for host in interfaces
             if self._plugged[host.name] or host.name in self._disabled
         ]
@@ -211,10 +211,6 @@ def _without_effect(action: Action, node: str) -> Action:
     text = f"{action.text} (no effect, because {node} was reset)"
     # An IMPAIR action without impairments is recorded, and changes nothing.
     return Action(at_s=action.at_s, kind=ActionKind.IMPAIR, text=text, line=action.line, name=action.name)
-
-
-def _link(host: PlanHost) -> tuple[End, End]:
-    return End(device=host.name, port="eth0"), End(device=host.switch, port=host.port)
 
 
 def _action(change: PowerChange, kind: ActionKind, text: str) -> Action:

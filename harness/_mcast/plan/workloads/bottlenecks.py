@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import groupby, product
 
 from ..resolve.reachability import breadth_first_search
-from ..topology.links import host_cable, link_cable
+from ..topology.links import link_cable
 from ..topology.next_hops import Routes
 from ..types.bulk import PACKET_BYTES
 from ..types.impairment import FrameKind
@@ -64,10 +64,10 @@ def _edges(plan: Plan, *interfaces: str) -> _Edges:
     for host in map(plan.host, interfaces):
         port = live_ports.get(host.name)
         if port is None:
-            cables.append(host_cable(host))
+            cables.append(host.cable)
             continue
         for member, vlan in product(port.members, port.vlans):
-            near, far = host_cable(plan.host(member.host))
+            near, far = plan.host(member.host).cable
             edges[host.name].append((vlan.switch, near))
             edges[vlan.switch].append((host.name, far))
     for near, far in cables:

@@ -13,7 +13,7 @@ from _mcast.analysis.explanation.network_state import DirectedLink, NetworkState
 from _mcast.analysis.explanation.steps import BLOCKED_BY_TREE, configure_times, find_power_losses
 from _mcast.analysis.observations.history import History
 from _mcast.plan.resolve.device_names import chassis_of
-from _mcast.plan.topology.links import host_cable, link_cable
+from _mcast.plan.topology.links import link_cable
 from _mcast.plan.types.devices import MemberState
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from _mcast.plan.types.live_ports import PortStatus, by_interface
@@ -105,7 +105,7 @@ def _change_times(network: NetworkState) -> dict[DirectedLink, set[float]]:
     for planned in networks:
         live_ports = by_interface(planned.live_ports)
         # The diagram starts the link of a host at its switch.
-        pairs = (*map(link_cable, planned.links), *(host_cable(host)[::-1] for host in planned.hosts))
+        pairs = (*map(link_cable, planned.links), *(host.cable[::-1] for host in planned.hosts))
         for near, far in pairs:
             times = found.setdefault(DirectedLink(near=near, far=far), set(of_all))
             for end in (near, far):
