@@ -60,19 +60,18 @@ The cause in the summary is derived from all reasons, including the reasons that
 """
 
 
+def forwarding_hop(case: TracedDatagram, switch: str, port: str, why: str) -> Hop:
+    """Return the hop of a switch that forwards the datagram without consulting its snooping tables."""
+    cause = sentences(case.network, why)
+    return Hop(kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why, cause=cause)
+
+
 def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
     """Return the switch's decision about forwarding the datagram through ``port``."""
     config = case.behaviour(switch)
     if config is None:
         why = f"{switch} does not support MLD snooping and floods all IPv6 multicast"
-        return Hop(
-            kind=HopKind.SWITCH,
-            device=switch,
-            port=port,
-            passes=True,
-            why=why,
-            cause=sentences(case.network, why),
-        )
+        return forwarding_hop(case, switch, port, why)
     tables = case.tables(switch)
     plane = forwarding(case.network.switches[switch], config, tables)
     rule = plane.rule(case.stream.group, ip_address(case.source), port)

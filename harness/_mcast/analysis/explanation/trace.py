@@ -47,7 +47,7 @@ from .receiver_groups import explain_not_wanted, is_watched_at_interface
 from .routed_path import networks, router_hop
 from .storms import with_storm_control
 from .subject import BridgeAssumption, TracedDatagram, link_effect
-from .switches import switch_hop
+from .switches import forwarding_hop, switch_hop
 from .tools.delays import explain_delay
 from .tools.messages import between_cluster_interfaces, cluster_of, with_later_address
 from .tools.start_up import skip_start_up
@@ -376,14 +376,7 @@ def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:  # noqa: PLR0
     why = f"{switch} forwards the datagram to port {case.towards(switch, port)} by destination MAC address"
     if case.is_broadcast:
         why = f"{switch} floods the broadcast, including to port {case.towards(switch, port)}"
-    return Hop(
-        kind=HopKind.SWITCH,
-        device=switch,
-        port=port,
-        passes=True,
-        why=why,
-        cause=sentences(case.network, why),
-    )
+    return forwarding_hop(case, switch, port, why)
 
 
 def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
