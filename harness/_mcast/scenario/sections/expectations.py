@@ -103,6 +103,7 @@ Result = Annotated[
 ]
 
 
+_BY = "For a mesh, whether to check its multicast or its unicast traffic."
 _TO = "The receivers to check: members (when the datagram is sent), non-members, router-ports, or names."
 _GROUPS = "For a stream with several groups, the groups to check, such as 239.1.1.21-239.1.1.33."
 _SENDERS = 'The senders whose datagrams are checked. "all" means every sender of the stream.'
@@ -166,9 +167,7 @@ class Deliver(Window):
     """Expect nodes to receive, or not to receive, a stream during a time window."""
 
     deliver: Name = Field(description="The name of the stream or mesh.")
-    by: Literal["multicast", "unicast"] = Field(
-        "multicast", description="For a mesh, whether to check its multicast or its unicast traffic."
-    )
+    by: Literal["multicast", "unicast"] = Field("multicast", description=_BY)
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
     senders: HostSelection = Field(("all",), description=_SENDERS)
@@ -200,9 +199,7 @@ class Stops(Window):
     """Expect delivery to work, stop between two times, and not resume within the time window."""
 
     stops: Name = Field(description="The name of the stream or mesh.")
-    by: Literal["multicast", "unicast"] = Field(
-        "multicast", description="For a mesh, whether to check its multicast or its unicast traffic."
-    )
+    by: Literal["multicast", "unicast"] = Field("multicast", description=_BY)
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
     senders: HostSelection = Field(("all",), description=_SENDERS)
@@ -218,9 +215,7 @@ class Heals(Window):
     """
 
     heals: Name = Field(description="The name of the stream or mesh.")
-    by: Literal["multicast", "unicast"] = Field(
-        "multicast", description="For a mesh, whether to check its multicast or its unicast traffic."
-    )
+    by: Literal["multicast", "unicast"] = Field("multicast", description=_BY)
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
     senders: HostSelection = Field(("all",), description=_SENDERS)
@@ -251,9 +246,7 @@ class Silence(Window):
     }
 
     silence: Name = Field(description="The name of the stream or mesh.")
-    by: Literal["multicast", "unicast"] = Field(
-        "multicast", description="For a mesh, whether to check its multicast or its unicast traffic."
-    )
+    by: Literal["multicast", "unicast"] = Field("multicast", description=_BY)
     groups: Groups | None = Field(None, description=_GROUPS)
     to: Audience = Field(("members",), description=_TO)
     senders: HostSelection = Field(("all",), description=_SENDERS)
