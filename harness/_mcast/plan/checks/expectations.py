@@ -350,14 +350,7 @@ class Expectations:
                 self._errors.add(row_loc, message)
             for name in names:
                 rows[name] = tuple(other for other in hears if other != name)
-        judged = Subject(
-            streams=subject.streams,
-            senders=tuple(rows),
-            audience=subject.audience,
-            names=subject.names,
-            from_s=subject.from_s,
-            until_s=subject.until_s,
-        )
+        judged = replace(subject, senders=tuple(rows))
         return ExpectMatrix(where=where, subject=judged, hears=tuple(rows.items()))
 
     def _audience_names(
