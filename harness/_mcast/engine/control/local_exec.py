@@ -57,7 +57,7 @@ def run(
     picklable. Raises HostError if the kernel denies access.
     """
     if KERNEL in namespaces:
-        return remote_exec.run(namespaces[KERNEL], act)
+        return remote_exec.run(namespaces[KERNEL], act, _folder())
     try:
         for kind in _FOR_CHILDREN:
             _enter(kind, namespaces)

@@ -28,10 +28,11 @@ Polling is necessary because the process is not notified of the change.
 """
 
 
-def run(connection: int, act: Callable[[], int]) -> int:
+def run(connection: int, act: Callable[[], int], folder: str) -> int:
     """Run a picklable function in the lab's kernel, over the given control connection.
 
-    Return the function's exit status in the form that a shell would report.
+    ``folder`` is its working directory. Return the function's exit status in the form that a shell
+    would report.
     """
     with (
         socket.socket(fileno=connection) as sock,
@@ -39,7 +40,7 @@ def run(connection: int, act: Callable[[], int]) -> int:
     ):
         command = _Command(Frames(sock), signals)
         try:
-            return command.run(act)
+            return command.run(act, folder)
         finally:
             command.leave_terminal()
 
@@ -56,10 +57,10 @@ class _Command:
         self._unwritten = {_STDOUT: bytearray(), _STDERR: bytearray()}
         self._status: int | None = None
 
-    def run(self, act: Callable[[], int]) -> int:
+    def run(self, act: Callable[[], int], folder: str) -> int:
         wanted = ExecRequest(
             act=act,
-            folder=_folder(),
+            folder=folder,
             size=_size() if self._on_terminal else None,
             errors_apart=not os.isatty(_STDERR),
         )
@@ -149,13 +150,6 @@ class _Command:
                 self._status = int(payload)
             case _:
                 raise ValueError(f"unexpected {kind.name} frame from the lab")
-
-
-def _folder() -> str:
-    try:
-        return os.getcwd()  # noqa: PTH109
-    except FileNotFoundError:
-        return "/"
 
 
 def _size() -> Size:
