@@ -31,7 +31,8 @@ from ipaddress import IPv4Address
 from _mcast.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
 from _mcast.engine.netns.linux.namespaces import inside
 from _mcast.engine.netns.linux.userns import isolate
-from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from _mcast.net.protocols.probes.omping import Omping
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, Peer
 from _mcast.net.protocols.probes.program import AnswerReceived, Event, ProbeProgram, RequestSent
 from _mcast.net.protocols.probes.ssmping import SsmpingClient
 from _mcast.net.protocols.probes.ssmping_config import SsmpingConfig, SsmpingServerConfig

@@ -24,8 +24,8 @@ from ..emit.steps import ChangeStep
 from ..emit.substitution import fill_placeholders
 from ..facts.snooping import Snooping
 from ..model.names import mentions
-from ..search.fix.candidates import CandidateChange, candidate_changes
-from ..search.fix.model import Risk
+from ..search.fix.candidates import candidate_changes
+from ..search.fix.model import CandidateChange, Risk
 from ..search.fix.search import Fix, apply_changes, find_fixes, is_healthy
 from ..search.fix.side_effects import unproven_effects
 from .attribution import Keys, changed_sites, is_host_bridge, removed_causes

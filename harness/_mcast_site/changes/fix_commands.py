@@ -24,7 +24,7 @@ from ..emit.rollout import (
 from ..emit.site_change import site_change, with_tested_commands
 from ..emit.text import format_commands
 from ..model.changes import ManualEdit, SiteChange
-from ..search.fix.candidates import CandidateChange, Change
+from ..search.fix.model import CandidateChange, Change
 from ..search.fix.search import Fix, SearchResult, apply_changes, is_healthy
 from .change_check.formatting import describe_loss, format_forecast, format_transition
 from .change_check.transition import (

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from _mcast.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from _mcast.net.protocols.probes.mcfirst import McFirst
 from _mcast.net.protocols.probes.program import AnswerReceived, Event
+from _mcast.net.protocols.probes.ssmping_config import McFirstConfig
 from _mcast.net.wire.membership import Address
 from .ssmping_arguments import MCFIRST, Arguments, resolve_group, resolve_host_and_group
 from .ssmping_output import ToolOutput, run_tool

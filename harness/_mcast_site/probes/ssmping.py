@@ -9,8 +9,8 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
-from _mcast.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
-from _mcast.net.protocols.probes.ssmping_config import DEFAULT_PORT
+from _mcast.net.protocols.probes.ssmping import SsmpingClient
+from _mcast.net.protocols.probes.ssmping_config import DEFAULT_PORT, SsmpingConfig
 from _mcast.net.sockets.groups import InterfaceSelector
 from _mcast.net.wire.membership import Address
 from .json_statistics import as_json

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from _mcast.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_config import SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_server import SsmpingServer
 from _mcast.net.sockets.driver import Driver
 from _mcast.net.sockets.groups import InterfaceSelector
 from _mcast.net.sockets.loop import Loop

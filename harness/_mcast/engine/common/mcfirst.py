@@ -4,8 +4,9 @@ import math
 import random
 from collections.abc import Mapping
 
-from _mcast.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from _mcast.net.protocols.probes.mcfirst import McFirst
 from _mcast.net.protocols.probes.output_lines import McFirstParser
+from _mcast.net.protocols.probes.ssmping_config import McFirstConfig
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.mcfirst import PlanMcfirst
 from .host_programs import InstalledProgram, ProgramRole, ToolKind, address_of

@@ -4,7 +4,8 @@ import random
 from collections.abc import Mapping
 from ipaddress import IPv4Address
 
-from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer, TransportMethod
+from _mcast.net.protocols.probes.omping import Omping
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
 from _mcast.net.protocols.probes.output_lines import OmpingParser
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.omping import PlanOmping

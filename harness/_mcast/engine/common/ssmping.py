@@ -8,12 +8,9 @@ import random
 from collections.abc import Iterator, Mapping
 
 from _mcast.net.protocols.probes.output_lines import SsmpingParser
-from _mcast.net.protocols.probes.ssmping import (
-    SsmpingClient,
-    SsmpingConfig,
-    SsmpingServer,
-    SsmpingServerConfig,
-)
+from _mcast.net.protocols.probes.ssmping import SsmpingClient
+from _mcast.net.protocols.probes.ssmping_config import SsmpingConfig, SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_server import SsmpingServer
 from _mcast.plan.types.implementations import Made
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.ssmping import HOPS, PlanAsmping, SsmpingdClients

@@ -34,7 +34,7 @@ from _mcast_site.api.fixing import find_fix, verify_fix
 from _mcast_site.api.site_options import parse_site_options
 from _mcast_site.emit import data
 from _mcast_site.emit.text import wrap_instructions
-from _mcast_site.search.fix.candidates import CandidateChange, Risk
+from _mcast_site.search.fix.model import CandidateChange, Risk
 from _mcast_site.search.fix.result import FixResult, LabProof
 from _mcast_site.search.fix.search import Fix, SearchResult
 from ..shared.site_options import site_options

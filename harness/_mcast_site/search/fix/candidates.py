@@ -20,7 +20,6 @@ from .port_candidates import port_changes
 from .switch_candidates import switch_changes
 from .traffic_candidates import cluster_changes, group_changes, packet_size_changes, ttl_changes
 
-__all__ = ["CandidateChange", "Change", "Place", "Risk", "candidate_changes"]
 _ACCEPT_BRIDGED = "-I FORWARD -m physdev --physdev-is-bridged -j ACCEPT"
 _MANY_MEMBERSHIPS = 1000
 

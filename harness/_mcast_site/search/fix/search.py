@@ -25,8 +25,9 @@ from _mcast.plan.build import build
 from _mcast.plan.types.model import ExpectCluster, Plan
 from _mcast.scenario.loader import LoadedVariant, revise_variant
 from _mcast.scenario.source import Mapping, parse, put
-from .candidates import CandidateChange, Change, Risk, candidate_changes
+from .candidates import candidate_changes
 from .cluster_guard import ClusterGuard
+from .model import CandidateChange, Change, Risk
 from .other_vlans import OtherVlans
 
 MAX_CHANGES = 3

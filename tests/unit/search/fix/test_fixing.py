@@ -9,7 +9,8 @@ from _mcast.errors import ExitCode
 from _mcast.plan.build import build
 from _mcast.scenario.loader import load
 from _mcast_site.cli.configs.fix import command
-from _mcast_site.search.fix.candidates import Risk, candidate_changes
+from _mcast_site.search.fix.candidates import candidate_changes
+from _mcast_site.search.fix.model import Risk
 from _mcast_site.search.fix.search import find_fixes
 
 FORGETS = """\

@@ -24,8 +24,6 @@ from .program import (
 from .ssmping_config import McFirstConfig
 from .ssmping_statistics import milliseconds
 
-__all__ = ["McFirst", "McFirstConfig"]
-
 _SECOND_US = 1_000_000
 _HEADER_BYTES = {4: 28, 6: 48}
 """The minimum size of the IP and UDP headers, by IP version."""

@@ -26,7 +26,7 @@ from _mcast.net.wire.malformed import Malformed
 from _mcast.net.wire.omping import Message, MessageType, Option, Prefix
 from .cast import AnswerCast
 from .errors import linux_error
-from .omping_config import OmpingConfig, OmpingRole, Peer, TransportMethod
+from .omping_config import OmpingConfig, OmpingRole, TransportMethod
 from .omping_remote import Remote, Stage
 from .omping_server import Server
 from .omping_text import ALL_SENT, NUMBERS_EXHAUSTED, STOPPED_BY_SERVER, VERSION_RECEIVED, WAITING, Lines
@@ -41,8 +41,6 @@ from .program import (
     SocketSpec,
     Transmit,
 )
-
-__all__ = ["Omping", "OmpingConfig", "OmpingRole", "Peer", "TransportMethod"]
 
 _INIT_INTERVAL_S = 1.001
 """The interval, in seconds, between init messages to a peer.

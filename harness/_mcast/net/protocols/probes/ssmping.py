@@ -31,11 +31,8 @@ from .program import (
     SocketSpec,
     Transmit,
 )
-from .ssmping_config import DEFAULT_HOPS, SsmpingConfig, SsmpingServerConfig
-from .ssmping_server import SsmpingServer
+from .ssmping_config import DEFAULT_HOPS, SsmpingConfig
 from .ssmping_statistics import AnswerStatistics, milliseconds
-
-__all__ = ["SsmpingClient", "SsmpingConfig", "SsmpingServer", "SsmpingServerConfig"]
 
 _MAX_ANSWER_BYTES = 1024
 """The maximum length of an ssmping answer, in bytes. Longer answers are truncated."""

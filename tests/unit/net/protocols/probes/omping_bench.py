@@ -3,7 +3,8 @@
 import random
 from ipaddress import ip_address
 
-from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from _mcast.net.protocols.probes.omping import Omping
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, Peer
 from _mcast.net.protocols.probes.program import OutputLine, PeerStatistics
 from _mcast.net.wire.membership import Address
 from support.fakes import program_network

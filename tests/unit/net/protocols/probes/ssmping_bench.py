@@ -14,7 +14,8 @@ from _mcast.net.protocols.probes.program import (
     ProbeExited,
     Transmit,
 )
-from _mcast.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_config import SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_server import SsmpingServer
 from _mcast.net.wire import ssmping
 
 SERVER = ip_address("10.77.0.1")

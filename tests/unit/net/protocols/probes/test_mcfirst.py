@@ -6,7 +6,7 @@ from ipaddress import ip_address
 import pytest
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from _mcast.net.protocols.probes.mcfirst import McFirst
 from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,
@@ -16,6 +16,7 @@ from _mcast.net.protocols.probes.program import (
     PeerStatistics,
     ProbeExited,
 )
+from _mcast.net.protocols.probes.ssmping_config import McFirstConfig
 from tests.unit.net.protocols.probes.ssmping_bench import lines
 
 GROUP = ip_address("239.192.1.1")

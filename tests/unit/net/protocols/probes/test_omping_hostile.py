@@ -11,7 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from _mcast.net.protocols.probes.omping import Omping
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, Peer
 from _mcast.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
 from _mcast.net.protocols.probes.program import (
     AnswerReceived,

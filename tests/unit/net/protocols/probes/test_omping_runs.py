@@ -5,7 +5,7 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast.net.protocols.probes.omping import OmpingConfig, OmpingRole, Peer, TransportMethod
+from _mcast.net.protocols.probes.omping_config import OmpingConfig, OmpingRole, Peer, TransportMethod
 from _mcast.net.protocols.probes.program import (
     AnswerReceived,
     Endpoint,

@@ -19,7 +19,8 @@ from _mcast.net.protocols.probes.program import (
     PeerStatistics,
     ProbeExited,
 )
-from _mcast.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
+from _mcast.net.protocols.probes.ssmping import SsmpingClient
+from _mcast.net.protocols.probes.ssmping_config import SsmpingConfig
 from _mcast.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
 from _mcast.net.wire import ssmping
 from tests.unit.net.protocols.probes.ssmping_bench import (

@@ -9,7 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from _mcast.net.protocols.probes.program import Endpoint, IncomingDatagram, ProbeExited, Transmit
-from _mcast.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_config import SsmpingServerConfig
+from _mcast.net.protocols.probes.ssmping_server import SsmpingServer
 from _mcast.net.wire import ssmping
 from _mcast.net.wire.ssmping import SsmpingRequest
 from tests.unit.net.protocols.probes.ssmping_bench import lines
