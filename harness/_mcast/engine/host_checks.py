@@ -425,8 +425,6 @@ def _try(name: str, do: Callable[[], object], *, cure: str, cost: str, needed: b
     except HostError as error:
         return Finding(name=name, ok=False, detail=error.missing, needed=needed, cure=error.cure, cost=cost)
     except OSError as error:
-        from .netns.linux import error_hints  # noqa: PLC0415
-
         cure = error_hints.hint_for_errno(error.errno, cure)
         return Finding(name=name, ok=False, detail=str(error), needed=needed, cure=cure, cost=cost)
     except HarnessError as error:

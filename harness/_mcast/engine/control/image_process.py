@@ -1,16 +1,12 @@
 """Give a process the user, working directory and environment that its node's image specifies."""
 
 import os
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from _mcast.net.sockets import system_calls as kernel
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from ..images.prepared import PreparedImage
+lazy from ..images.prepared import PreparedImage
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

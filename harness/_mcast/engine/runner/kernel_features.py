@@ -8,9 +8,10 @@ import socket
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from ipaddress import ip_address
-from typing import TYPE_CHECKING
 
 from _mcast.errors import LabError
+lazy from _mcast.analysis.observations.history import History
+lazy from _mcast.analysis.observations.program_records import ProgramStarted
 lazy from _mcast.config.linux_commands import parse_command
 lazy from _mcast.plan.types.routing import stays_on_link
 from ..child_process import call_in_child
@@ -18,10 +19,6 @@ lazy from ..common.inspection import inspected_streams
 lazy from ..netns.linux import userns
 lazy from ..netns.linux.error_hints import hint_for_errno
 lazy from ..netns.linux.namespaces import create_namespace, inside
-
-if TYPE_CHECKING:
-    from _mcast.analysis.observations.history import History
-    from _mcast.analysis.observations.program_records import ProgramStarted
 
 _MRT_INIT = 200
 _USE_VIRTUAL = "or use --backend virtual"

@@ -7,7 +7,7 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
-from typing import TYPE_CHECKING, ClassVar, Self
+from typing import ClassVar, Self
 
 from _mcast.config.cluster import KnetLink, Times, Transport
 from _mcast.config.corosync_flows import default_port, message_flow, token_flow
@@ -17,6 +17,7 @@ from _mcast.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, Tote
 from _mcast.net.wire.membership import Address
 from _mcast.net.wire.totem import MULTICAST_HEADER
 from _mcast.scenario.source.duration import text as seconds
+lazy from _mcast.scenario.sections.tools import CorosyncUse
 from ..types.fencing import BOOT_S, STARTUP_GRACE_S, FencingKind, FencingPolicy
 from ..types.model import PlanStream
 from ..types.optional import optional
@@ -24,11 +25,8 @@ from ..types.routing import stays_on_link
 from ..types.streams import Cast as StreamCast
 from .corosync_fields import CorosyncFields, NodeConfiguration
 from .probe_replies import build_reply_streams
+lazy from ..types.tool_use import Use
 lazy from . import corosync_files, corosync_settings
-
-if TYPE_CHECKING:
-    from _mcast.scenario.sections.tools import CorosyncUse
-    from ..types.tool_use import Use
 
 _ROTATION_S = 1.0
 _HOP_REAL_S = 0.001
@@ -46,10 +44,6 @@ TOKEN_BYTES = 72
 """The approximate size of a token without retransmission requests."""
 _PACKING = 10
 """The number of framing bytes that precede an application message inside a Totem packet."""
-if TYPE_CHECKING:
-    from _mcast.scenario.sections.tools import CorosyncUse
-    from ..types.tool_use import Use
-
 _MIN_MESSAGES_PER_S = 0.5
 """The lowest message rate at which stalls can be measured precisely enough to predict watchdog expiry."""
 

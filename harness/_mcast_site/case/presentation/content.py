@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from itertools import groupby
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from _mcast.analysis.verdicts.phrases import listed
 from _mcast.assumptions import Assumption
@@ -16,9 +16,7 @@ from _mcast.errors import ExitCode
 from _mcast.reporting.summary import Summary
 from _mcast.reporting.timeline.spans import MembershipSpan
 from _mcast_site.model.changes import SiteChange
-
-if TYPE_CHECKING:
-    from _mcast.plan.types.model import Plan
+lazy from _mcast.plan.types.model import Plan
 
 _MAX_DEVICES = 8
 
