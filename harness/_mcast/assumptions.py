@@ -573,15 +573,13 @@ def ranked_groups(
     return list(groups.values())
 
 
-def summarize(
-    assumptions: Iterable[Assumption], *, limit: int | None = MAX_SHOWN, nodes: Collection[str] = ()
-) -> Iterator[str]:
+def summarize(assumptions: Iterable[Assumption], *, limit: int | None = MAX_SHOWN) -> Iterator[str]:
     """Yield one line for each of the ``ranked_groups``, or with ``limit=None`` for each assumption."""
     if limit is None:
         order = list(AssumptionKind)
         yield from map(str, sorted(dict.fromkeys(assumptions), key=lambda entry: order.index(entry.kind)))
     else:
-        yield from summarize_groups(ranked_groups(assumptions, limit, nodes), limit)
+        yield from summarize_groups(ranked_groups(assumptions, limit), limit)
 
 
 def merge_group(group: Sequence[Assumption]) -> Assumption:

@@ -7,17 +7,14 @@ not subclass a profile. If the existing settings cannot describe a platform, add
 """
 
 from .kernels import renamed
-from .model import BehaviourClass, DataPlane, PlatformQuirks, Profile, Provenance, QuerierDefaults
+from .model import DataPlane, PlatformQuirks, Profile
 lazy from .loader import SUFFIX, is_file, load, names, read_profile
 
 __all__ = [
     "SUFFIX",
-    "BehaviourClass",
     "DataPlane",
     "PlatformQuirks",
     "Profile",
-    "Provenance",
-    "QuerierDefaults",
     "is_file",
     "load",
     "names",

@@ -18,8 +18,9 @@ from _mcast.net.protocols.snooping_config import (
     TopologyChange,
 )
 from _mcast.scenario import profiles
-from _mcast.scenario.profiles import BehaviourClass, DataPlane
+from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.profiles.loader import OPTIONAL
+from _mcast.scenario.profiles.model import BehaviourClass
 from _mcast.scenario.profiles.schema import schema_for_profiles
 from _mcast.scenario.source import read, to_data
 
