@@ -150,7 +150,7 @@ class NetworkState:
         self._far: dict[End, End] = {}
         self._link_of: dict[End, PlanLink] = {}
         for host in self.plan.hosts:
-            self._join(End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
+            self._join(*host.cable)
         for link in self.plan.links:
             near, far = (End(device=name, port=port) for name, port in (link.a, link.b))
             self._join(near, far)
@@ -299,9 +299,8 @@ class NetworkState:
                 if not ready.address.is_unspecified:
                     found.setdefault(str(ready.address), switch.name)
         for host in self.plan.hosts:
-            for address in (host.address, host.address6, host.link_local):
-                if address is not None:
-                    found[str(address)] = host.name
+            for address in host.ip_addresses:
+                found[str(address)] = host.name
             for querier in host.querier.values():
                 found.setdefault(str(querier.config.address), host.name)
         # A bridge may send its queries from the address of its host. The queries are still the bridge's.

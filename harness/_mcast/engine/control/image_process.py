@@ -1,16 +1,12 @@
 """Give a process the user, working directory and environment that its node's image specifies."""
 
 import os
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from _mcast.net.sockets import system_calls as kernel
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from ..images.prepared import PreparedImage
+lazy from ..images.prepared import PreparedImage
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,7 +57,7 @@ class ImageProcess:
         if self.sole_owner:
             # In a user namespace, the owner of the files appears as the image's user.
             kernel.set_dumpable()
-            kernel.unshare(kernel.CLONE_NEWUSER)
+            os.unshare(kernel.CLONE_NEWUSER)
             Path("/proc/self/setgroups").write_bytes(b"deny")
             Path("/proc/self/uid_map").write_bytes(b"%d %d 1" % (self.uid, uid))
             Path("/proc/self/gid_map").write_bytes(b"%d %d 1" % (self.gid, gid))

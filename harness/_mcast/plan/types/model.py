@@ -512,6 +512,10 @@ class Plan:
         """
         return self._streams[number]
 
+    def tool(self, number: int) -> PlanTool:
+        """Return the tool with the given number, which must exist."""
+        return next(tool for tool in self.tools if tool.number == number)
+
     @cached_property
     def _links_of_bonds(self) -> dict[str, tuple[PlanLink, ...]]:
         found: dict[str, tuple[PlanLink, ...]] = {}
@@ -531,12 +535,7 @@ class Plan:
 
     @cached_property
     def _by_address(self) -> dict[Address, PlanHost]:
-        return {
-            address: host
-            for host in self.hosts
-            for address in (host.address, host.address6, host.link_local)
-            if address is not None
-        }
+        return {address: host for host in self.hosts for address in host.ip_addresses}
 
     @cached_property
     def _interfaces(self) -> dict[str, tuple[PlanHost, ...]]:
