@@ -43,6 +43,8 @@ LABELS = {
     "TotemLogged.times",
     "NothingHeard.lasted_s",
     "PeerSilent.tool",
+    "PortProblem.detail",
+    "PortProblem.to",
     "HostFilter.doubt",
     "Snooping.is_default",
     "ReversePathDrops.is_cumulative",

@@ -14,6 +14,8 @@ from _mcast_site.probes.__main__ import TOOLS
 pytestmark = pytest.mark.xdist_group("one file with the tools")
 NODE_PYTHON = shutil.which("python3.11", path="/usr/bin") or sys.executable
 """The oldest Python that the file supports, if the host has it."""
+UNUSED_ON_NODES = ("__main__.py", "scripts/shell_syntax.py", "scripts/file_commands.py")
+"""Entry points, and the shell parser, which needs tree-sitter and which no tool imports."""
 
 
 def run(file, *arguments, folder):
@@ -40,7 +42,7 @@ def test_every_tool_prints_help_with_only_standard_library(file, tool, tmp_path)
 @pytest.mark.slow
 def test_every_module_can_be_imported_by_the_python_of_a_node(file, tmp_path):
     with zipfile.ZipFile(file) as archive:
-        paths = [name for name in archive.namelist() if not name.endswith("__main__.py")]
+        paths = [name for name in archive.namelist() if not name.endswith(UNUSED_ON_NODES)]
     modules = [path.removesuffix(".py").removesuffix("/__init__").replace("/", ".") for path in paths]
     script = f"import sys; sys.path.insert(0, {str(file)!r}); import {', '.join(modules)}"
     ended = run("-c", script, folder=tmp_path)
