@@ -333,7 +333,8 @@ def _describe_membership(event: LogEvent) -> str:
 
 def classify_event(event: LogEvent) -> str:
     """Return the severity of a timeline event: "planned", "recovery", "info" or "fault"."""
-    if event.planned:
+    # A start also follows a crash or a reset, so only the stop before it can be called planned.
+    if event.planned and event.kind not in {EventKind.STARTED, EventKind.BOOT}:
         return "planned"
     if event.kind is EventKind.MEMBERSHIP:
         return "fault" if event.left else "recovery" if event.joined else "info"
