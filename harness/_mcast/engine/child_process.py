@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import NoReturn, cast
 
 from ..errors import LabError
+from ..net.sockets.system_calls import close_range
 
 
 def fork() -> int:
@@ -27,9 +28,9 @@ def close_all_but(*kept: int) -> None:
     """Close inherited descriptors, which would otherwise keep namespaces and sockets alive."""
     first = 3
     for descriptor in sorted(kept):
-        os.closerange(first, descriptor)
+        close_range(first, descriptor)
         first = descriptor + 1
-    os.closerange(first, os.sysconf("SC_OPEN_MAX"))
+    close_range(first, os.sysconf("SC_OPEN_MAX"))
 
 
 def call_in_child[Value](function: Callable[[], Value]) -> Value:

@@ -36,7 +36,7 @@ MS_SHARED = 0x100000
 P_PIDFD = 3
 """The ``idtype`` value that makes ``os.waitid`` accept a process file descriptor (linux/wait.h)."""
 
-_SYS_PIDFD_SEND_SIGNAL, _SYS_PIDFD_OPEN = 424, 434
+_SYS_PIDFD_SEND_SIGNAL, _SYS_PIDFD_OPEN, _SYS_CLOSE_RANGE = 424, 434, 436
 _SYS_FSOPEN, _SYS_FSCONFIG, _SYS_FSMOUNT = 430, 431, 432
 """The system call numbers of fsopen, fsconfig and fsmount (asm-generic/unistd.h).
 
@@ -77,6 +77,12 @@ def pidfd_send_signal(pidfd: int, number: int) -> None:
         signal.pidfd_send_signal(pidfd, number)
     else:
         _check(_libc().syscall(*map(ctypes.c_long, (_SYS_PIDFD_SEND_SIGNAL, pidfd, number, 0, 0))))
+
+
+def close_range(first: int, end: int) -> None:
+    """Call close_range(2), of Linux 5.9. Portable builds of Python would make one call for each number."""
+    if first < end and _libc().syscall(*map(ctypes.c_long, (_SYS_CLOSE_RANGE, first, end - 1, 0))):
+        os.closerange(first, end)
 
 
 def memfd_create(name: str) -> int:

@@ -64,6 +64,16 @@ def test_only_jobs_without_a_result_are_unfinished():
     assert [job.unit for job in log.unfinished_jobs()] == ["b.service"]
 
 
+def test_failure_quotes_output_that_precedes_the_job_but_not_an_earlier_run():
+    log = BootLog()
+    log.feed(entry("first run", "sh", "20", _SYSTEMD_UNIT="a.service"))
+    log.feed(entry("Deactivated", UNIT="a.service", MESSAGE_ID=SystemEvent.UNIT_ENDED.value))
+    log.feed(entry("second run", "sh", "21", _SYSTEMD_UNIT="a.service"))
+    log.feed(entry("Starting a", UNIT="a.service", JOB_ID="2"))
+    error = log.feed(entry("Failed", UNIT="a.service", MESSAGE_ID=SystemEvent.UNIT_FAILED.value))
+    assert error.messages == ("second run", "Failed")
+
+
 def test_user_session_does_not_finish_the_boot():
     assert entry("Startup finished", process="90", MESSAGE_ID=SystemEvent.BOOT_FINISHED.value).event is None
 

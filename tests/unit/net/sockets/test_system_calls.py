@@ -41,3 +41,16 @@ def test_an_anonymous_file_can_be_reopened_by_its_descriptor(is_in_libc, monkeyp
         assert file.read() == b"content"
         assert not os.get_inheritable(file.fileno())
         assert str(path.readlink()).startswith("/memfd:test") is is_in_libc
+
+
+@pytest.mark.parametrize("is_in_kernel", [True, False])
+def test_a_range_of_descriptors_is_closed_without_its_end(is_in_kernel, monkeypatch):
+    if not is_in_kernel:
+        monkeypatch.setattr(system_calls, "_SYS_CLOSE_RANGE", -1)
+    with Path(os.devnull).open("rb") as file:
+        first, end = os.dup2(file.fileno(), 900), os.dup2(file.fileno(), 901)
+
+    system_calls.close_range(first, end)
+
+    assert [Path(f"/proc/self/fd/{number}").exists() for number in (first, end)] == [False, True]
+    os.close(end)

@@ -172,11 +172,13 @@ class BootLog:
         if message == _READER_EXITED:
             return LoggedError(BootErrorKind.JOURNAL, "")
         if entry.job and not entry.job_result:
-            self._jobs[unit] = message
-            self._recent[unit].clear()
+            self._jobs[unit] = message  # the output of a quick program can precede this announcement
             return None
         if entry.job or entry.event in {SystemEvent.UNIT_FAILED, SystemEvent.UNIT_ENDED}:
             self._jobs.pop(unit, None)
+        if entry.event is SystemEvent.UNIT_ENDED:
+            self._recent[unit].clear()
+            return None
         self._recent[unit].append(message)
         if entry.event is SystemEvent.UNIT_FAILED or entry.job_result in _FAILED_JOBS:
             return LoggedError(BootErrorKind.UNIT, unit, tuple(self._recent.pop(unit)))
