@@ -12,6 +12,7 @@ import pytest
 from _mcast.analysis.observations.model import Arrived, HostDisturbance, Igmp, TableUpdate
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.child_process import fork
 from _mcast.engine.common.base import Options
 from _mcast.engine.netns import NetnsBackend
 from _mcast.engine.netns.lab import Lab
@@ -209,7 +210,7 @@ def test_stalled_event_loop_is_reported_and_preserves_event_order(tmp_path):
 def _stalled_run(plan, folder, *, stall_at_s, stall_s):
     """Run a lab in a forked child whose loop stands still once; its records come back through a file."""
     path = folder / "records.pickle"
-    child = os.fork()
+    child = fork()
     if child == 0:
         status = 1
         try:

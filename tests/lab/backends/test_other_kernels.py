@@ -58,7 +58,7 @@ def without_egress_hook(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_unsupported_variants_are_reported_with_hint_and_others_run(
     scenario: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    code = cli.execute(["run", scenario])
+    code = cli.execute(["run", "--backend=netns", scenario])
 
     told = capsys.readouterr()
     assert code is ExitCode.HOST_CANNOT
@@ -72,7 +72,7 @@ def test_unsupported_variants_are_reported_with_hint_and_others_run(
 
 @pytest.mark.usefixtures("without_egress_hook")
 def test_unsupported_late_loss_step_is_rejected_before_run_starts(scenario: str) -> None:
-    assert cli.execute(["run", f"{scenario}::loss-at-the-end"]) is ExitCode.HOST_CANNOT
+    assert cli.execute(["run", "--backend=netns", f"{scenario}::loss-at-the-end"]) is ExitCode.HOST_CANNOT
     records = Path(".harness/old-loss-at-the-end-netns-1/run.jsonl").read_text(encoding="utf-8")
     assert '"name":"build"' in records
     assert '"name":"run"' not in records
@@ -109,7 +109,7 @@ def test_missing_device_type_error_suggests_modprobe(
     real = messages.new_bridge
     monkeypatch.setattr(messages, "new_bridge", new_bridge)
 
-    assert cli.execute(["run", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
+    assert cli.execute(["run", "--backend=netns", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
     told = capsys.readouterr().out
     assert "(create the bridge of sw1): Operation not supported" in told
     assert "fix: use a kernel with CONFIG_NET_NS" in told
@@ -142,7 +142,7 @@ def test_missing_pidfd_support_is_reported_before_build(
 
     monkeypatch.setattr(os, "pidfd_open", pidfd_open, raising=False)
 
-    assert cli.execute(["run", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
+    assert cli.execute(["run", "--backend=netns", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
     assert "Function not implemented; fix: use Linux 5.4 or newer" in capsys.readouterr().out
     assert not Path(".harness").exists()
     assert cli.execute(["doctor"]) is ExitCode.HOST_CANNOT
@@ -156,7 +156,7 @@ def test_unsupported_system_call_is_reported_as_host_error(
 
     monkeypatch.setattr(stream_senders, "open_sender", open_sender)
 
-    assert cli.execute(["run", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
+    assert cli.execute(["run", "--backend=netns", f"{scenario}::plain"]) is ExitCode.HOST_CANNOT
 
     assert "a system call failed in the lab: Protocol not supported; fix: " in capsys.readouterr().out
     log = Path(".harness/old-plain-netns-1/lab.log").read_text(encoding="utf-8")

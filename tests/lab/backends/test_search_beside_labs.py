@@ -64,7 +64,9 @@ def test_labs_start_during_a_search_and_ctrl_c_leaves_none(tmp_path, monkeypatch
     monkeypatch.setattr(alternatives, "with_alternatives", search_until_the_last_lab_runs)
     children = find_children()
 
-    exit_code = execute(["run", "--json", "--jobs", "1", "--alternatives", "200", "a.scenario.yaml"])
+    exit_code = execute(
+        ["run", "--backend=netns", "--json", "--jobs=1", "--alternatives=200", "a.scenario.yaml"]
+    )
 
     assert exit_code == ExitCode.INTERRUPTED
     statuses = {result["variant"]: result["status"] for result in json.loads(capsys.readouterr().out)}

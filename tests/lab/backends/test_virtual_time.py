@@ -221,8 +221,8 @@ def test_unprivileged_user_needs_no_user_namespaces(tmp_path):
     (tmp_path / "mine.scenario.yaml").write_text(first[1], encoding="utf-8")
     command = (RESTRICTED_HOST, "no-user-namespaces", "run", "mine.scenario.yaml")
 
-    refused = ran(tmp_path, *command)
-    done = ran(tmp_path, *command, "--backend", "virtual")
+    refused = ran(tmp_path, *command, "--backend", "netns")
+    done = ran(tmp_path, *command)
 
     assert refused.returncode == ExitCode.HOST_CANNOT, refused
     assert "user namespaces are disabled" in refused.stdout

@@ -11,6 +11,7 @@ from ipaddress import IPv4Address
 
 import pytest
 
+from _mcast.engine.child_process import fork
 from _mcast.engine.netns.external import cabling_check, preflight
 from _mcast.engine.netns.external import ports as module
 from _mcast.engine.netns.external.cabling_check import CablingError, check_cabling
@@ -235,7 +236,7 @@ def test_bond_members_and_interfaces_below_a_used_vlan_are_rejected(tmp_path):
 def in_child(work):
     """Run a function in a fork, and return the process ID and the first line that the function reports."""
     reader, writer = os.pipe()
-    if (child := os.fork()) == 0:
+    if (child := fork()) == 0:
         try:
             work(lambda line: os.write(writer, line.encode()))
         finally:
