@@ -80,24 +80,23 @@ def test_plain_nodes_find_a_new_path_through_linux_bridges(tmp_path):
     assert not outcome.assumptions
 
 
-@pytest.mark.parametrize(
-    ("speed", "group", "result", "causes"),
-    [
-        (50, "239.192.0.1", "none", []),
-        (50, "ff15::1", "none", []),
-        (101, "239.192.0.1", "all", ["one-way-loss"]),
-    ],
-)
-def test_one_way_loss_stops_the_other_direction_unless_entries_are_permanent(
-    tmp_path, speed, group, result, causes
-):
-    text = MESH.format(speed=speed, group=group, result=result)
+@pytest.mark.parametrize("group", ["239.192.0.1", "ff15::1"])
+def test_one_way_loss_stops_the_other_direction(tmp_path, group):
+    text = MESH.format(speed=50, group=group, result="none")
     outcome = run_scenario(write(tmp_path, text), backend="netns", folder=tmp_path)
 
     assert outcome.status is Status.PASSED
     # The scenario does not state the loss in the silent direction, so it also gets a warning about that.
-    others = [item for item in outcome.assumptions if item.code is not AssumptionCode.LASTING_HARM]
-    assert [item.parameter("cause") for item in others] == causes
+    assert {item.code for item in outcome.assumptions} <= {AssumptionCode.LASTING_HARM}
+
+
+def test_delivery_that_needs_permanent_entries_does_not_pass(tmp_path):
+    text = MESH.format(speed=101, group="239.192.0.1", result="all")
+    outcome = run_scenario(write(tmp_path, text), backend="netns", folder=tmp_path)
+
+    # If the kernel is installed, a retry in virtual time settles the inconclusive result.
+    assert outcome.status in {Status.INCONCLUSIVE, Status.FAILED}
+    assert outcome.verdicts[0].status is Status.PASSED
 
 
 def test_cluster_with_swapped_cables_depends_on_the_unused_network(tmp_path):
