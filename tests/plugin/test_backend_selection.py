@@ -52,5 +52,5 @@ def test_long_run_in_real_time_is_announced(pytester, monkeypatch):
     monkeypatch.setitem(backends._FACTORIES, "netns", fake_lab.FakeBackend)
     monkeypatch.setattr(lab_choice, "choose_lab", lambda *_: "virtual")
     write(pytester, duration="6100s")
-    result = pytester.runpytest("--setup-only")
+    result = pytester.runpytest("--setup-only", "--harness-backend=netns")
     result.stderr.fnmatch_lines(["note: one::good takes at least 61 s in real time*"])

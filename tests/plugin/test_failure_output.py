@@ -18,6 +18,7 @@ from support.processes.transcripts import save_files
 
 GOLDEN = Path(__file__).parents[1] / "golden/failed_python_test.txt"
 VARYING = {r" in [\d.]+s\b": "", r"-[0-9a-f]{8}-lab": "-lab", r"SMCRoute v\S+": "SMCRoute", r"\[\d+\]:": ":"}
+VARYING[r"(\d+\.\d)\d\d s\b"] = r"\1 s"  # the milliseconds depend on the build of Python
 
 
 @pytest.mark.lab

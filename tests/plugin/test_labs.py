@@ -112,7 +112,7 @@ def test_a_killed_parent_leaves_no_lab(
     start: Callable[..., subprocess.Popen[str]], tmp_path: Path, number: signal.Signals
 ) -> None:
     links = sorted(os.listdir("/sys/class/net"))  # noqa: PTH208  names, not paths
-    parent = start("multicast_harness", "run", "small.scenario.yaml")
+    parent = start("multicast_harness", "run", "--backend=netns", "small.scenario.yaml")
     child = _lab_of(parent, tmp_path)
     pidfds = list(map(pidfd_open, _children(parent)))
     # While the namespace is open, the kernel cannot reuse its inode number for the lab of another test.
@@ -139,7 +139,7 @@ def test_a_killed_parent_leaves_no_lab(
 
 
 def test_ctrl_c_tears_down_and_exits_2(start: Callable[..., subprocess.Popen[str]], tmp_path: Path) -> None:
-    parent = start("multicast_harness", "run", "small.scenario.yaml")
+    parent = start("multicast_harness", "run", "--backend=netns", "small.scenario.yaml")
     child = _lab_of(parent, tmp_path)
 
     os.killpg(parent.pid, signal.SIGINT)  # as a terminal does

@@ -81,6 +81,7 @@ class GuestKernel:
         self._guard = subprocess.Popen(  # noqa: S603  our own temporary folder
             ("/bin/sh", "-c", _GUARD, "guard", str(self.folder)),
             stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             start_new_session=True,
         )
