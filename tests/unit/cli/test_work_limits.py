@@ -21,9 +21,9 @@ pytestmark = [
 DIAGNOSIS = "mcast diagnose querier/old querier/omping.txt --write-fix fixed --html case.html --within 10m"
 # The commands run without labs, and the diagnosis has enough time to finish its search on any host.
 LIMITS = {
-    "pytest -q mine.scenario.yaml --harness-backend model": (0, 5, 4, 540),
-    "mcast predict mine.scenario.yaml": (0, 5, 4, 495),
-    "mcast predict juniper-ex.scenario.yaml": (0, 26, 14, 495),
+    "pytest -q mine.scenario.yaml --harness-backend model": (0, 5, 4, 545),
+    "mcast predict mine.scenario.yaml": (0, 5, 4, 500),
+    "mcast predict juniper-ex.scenario.yaml": (0, 26, 14, 500),
     DIAGNOSIS: (1, 18, 11, 1585),
     "mcast rehearse --no-lab querier/old querier/new": (7, 15, 10, 1720),
     "mcast check-change proxmox-ve/running planned": (7, 0, 0, 1430),

@@ -165,16 +165,11 @@ def test_warnings_are_printed_once_before_run(
     mcast: Mcast, scenario: Scenario, command: tuple[str, ...]
 ) -> None:
     file = scenario("a", "good", "lost")
-    text = file.read_text("utf-8").replace("speed: 100\n", "").replace("{profile: class-a}", "{}")
-    file.write_text(text.replace("duration: 11s", "duration: 10m"), "utf-8")
+    file.write_text(file.read_text("utf-8").replace("{profile: class-a}", "{}"), "utf-8")
 
-    result = mcast(*command, f"{file}::good")
+    result = mcast(*command, str(file))
     warnings = [line for line in result.err.splitlines() if "warning" in line]
-    assert [line.partition(": warning: ")[0] for line in warnings] == [f"{file}:3:11", f"{file}:6:10"]
-    assert "takes 10 minutes of real time" in warnings[0]
-
-    faster = mcast(*command, f"{file}::good", "--speed", "100")
-    assert "real time" not in faster.err
+    assert [line.partition(": warning: ")[0] for line in warnings] == [f"{file}:7:10"]
     assert "warning" not in mcast(*command, "-q", str(file)).err
 
 

@@ -34,7 +34,7 @@ def seen() -> list[Event]:
 @pytest.fixture
 def pool(seen: list[Event], monkeypatch: pytest.MonkeyPatch) -> Iterator[Pool]:
     """A pool of labs whose spoilt runs can be made again in virtual time."""
-    monkeypatch.setattr(retry, "DEFAULT", "fake")
+    monkeypatch.setattr(retry, "NETNS", "fake")
     monkeypatch.setitem(backends._FACTORIES, "virtual", InVirtualTime)
     with Pool(listen=seen.append) as made:
         yield made
