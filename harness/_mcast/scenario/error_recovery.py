@@ -253,9 +253,9 @@ def gaps_from_removal(tree: Mapping, path: Path) -> ValidationGaps:
         case ("programs", *_):
             doubts = ValidationGaps(lost=frozenset({"program"}), touched=frozenset({"programs"}))
         case ("timeline", int(index), *below):
-            doubts = _step_gaps(node_at(tree, *("timeline", index)), tuple(below))
+            doubts = _step_gaps(node_at(tree, "timeline", index), tuple(below))
         case ("expect", int(index), *_):
-            item = node_at(tree, *("expect", index))
+            item = node_at(tree, "expect", index)
             places = frozenset() if item is None else frozenset({(item.where.line, item.where.column)})
             doubts = ValidationGaps(touched=frozenset({"expect"}), altered=places)
         case ("expect" | "duration",):
@@ -271,9 +271,7 @@ def _network_gaps(tree: Mapping, below: Path) -> ValidationGaps:
         case (str(section),) if section in _DEVICES:
             return ValidationGaps(lost=frozenset({"device"}), touched=touched)
         case (str(section),):
-            return ValidationGaps(
-                names=frozenset(_names(node_at(tree, *("network", section)))), touched=touched
-            )
+            return ValidationGaps(names=frozenset(_names(node_at(tree, "network", section))), touched=touched)
         case (str(section), str(name), *inside) if section in _DEVICES:
             # An unknown key may be a misspelled count, and a switch without its VLANs defines fewer names.
             vlans = inside[:1] == ["vlans"] and len(inside) <= _VLAN_PATH_LENGTH

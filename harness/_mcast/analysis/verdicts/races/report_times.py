@@ -82,11 +82,9 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
 
 
 def _is_general_query(event: object, dialect: Dialect) -> bool:
-    return isinstance(event, Igmp) and (event.protocol, event.what, event.group) == (
-        dialect.value,
-        "query",
-        "",
-    )
+    if not isinstance(event, Igmp):
+        return False
+    return event.protocol == dialect.value and event.what == "query" and not event.group
 
 
 def _after_query(
