@@ -20,6 +20,7 @@ from ..reporting.text.assumptions import accept_hint, counterexample_lines
 from ..testing.fixture import Lab
 from ..testing.fixture.session import LabHeldError
 from ..testing.lab_hooks import Opener
+from . import report_secrets
 from .host_errors import correct_remedies, may_skip
 from .lab_options import HOLD, HOST_CONTROL, PCAP, with_options
 from .lab_results import attach, id_of, recorder_of
@@ -215,6 +216,7 @@ def open_labs_of(config: pytest.Config) -> OpenLabs:
     """Return the session's plugin, and register it if this is its first use."""
     if not config.pluginmanager.has_plugin(FIXTURE):
         config.pluginmanager.register(OpenLabs(), FIXTURE)
+        config.pluginmanager.register(report_secrets)
         recorder_of(config)
     plugin: OpenLabs = config.pluginmanager.getplugin(FIXTURE)
     return plugin
