@@ -33,6 +33,7 @@ from _mcast.plan.workloads.real_programs import runs_real_programs
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
 from _mcast.verdict.acceptance import unaccepted
+from _mcast.verdict.counterexamples import as_counterexample
 from .coverage import horizon_s
 
 _Run = Callable[[Plan], Outcome]
@@ -91,16 +92,15 @@ def with_lab_controls(fix: LoadedVariant, outcome: Outcome, run: _Run) -> Outcom
 
 
 def find_missing_fault(fix: LoadedVariant) -> Iterator[Assumption]:
-    """Yield an assumption if a variant is a fix, but its file has no fault that could serve as a control."""
+    """Withhold the pass of a fix whose file has no fault that could serve as a control."""
     if fix.role is VariantRole.FIX and not fix.faults:
         where = fix.where(("role",))
         reason = (
             f'the fix {fix.name} has no control, because no variant is a fault; add "role: fault" to the '
             'variant that shows the fault, and name that variant here with "fixes: NAME"'
         )
-        yield AssumptionCode.UNPROVED_FIX.assumption(
-            file=str(where.file), line=where.line, reason=reason, fix=fix.name
-        )
+        code, file = AssumptionCode.UNPROVED_FIX, str(where.file)
+        yield as_counterexample(code.assumption(file=file, line=where.line, reason=reason, fix=fix.name))
 
 
 @dataclass(frozen=True, slots=True)

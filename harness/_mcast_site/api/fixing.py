@@ -74,15 +74,18 @@ def find_fix(
     """
     variant, executor = variant_of(scenario), executor or Batch()
     goal = None if expect is None else variant_of(expect)
-    plan = plan_of(variant) if goal is None else build(apply_changes(variant, (), goal))
+    original = variant if goal is None else apply_changes(variant, (), goal)
+    plan = plan_of(variant) if goal is None else build(original)
     before = executor.answer(predicted_status, plan)
     reasons = _reasons_against_search(goal or variant, plan)
     when = "" if before is Status.PASSED or reasons else " without a fix"
-    original = variant if goal is None else apply_changes(variant, (), goal)
     assumptions, sensitivity = _assumptions(executor, original, plan, alternatives, when)
     unchanged = FixResult(plan=plan, assumptions=assumptions, sensitivities=(sensitivity,))
     if before is Status.PASSED:
-        assumptions = (*_review(original, plan), *assumptions)  # the run may end before the fault
+        doubts = _review(original, plan)  # the run may end before the fault
+        if variant.role is not VariantRole.FIX:  # only its expectations are those of a fix
+            doubts = tuple(item for item in doubts if item.code is not AssumptionCode.UNPROVED_FIX)
+        assumptions = (*doubts, *assumptions)
         return replace(unchanged, assumptions=assumptions, notes=(*cluster_notes(plan, executor), *reasons))
     if reasons:
         skipped = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)

@@ -176,8 +176,9 @@ def test_workaround_with_other_traffic_is_unevaluated_and_both_remedies_work(tmp
     assert review(tmp_path, baseline, {"starved": STARVED}, **SMALL_MTU) == PROVED
 
 
-def test_fix_in_a_file_without_a_fault_is_unproved(tmp_path):
-    assert review(tmp_path, fix(), {"broken": {**FAULT, "role": None}}, duration="300s") == UNPROVED
+def test_fix_in_a_file_without_a_fault_is_unverified(tmp_path):
+    without_role = {"broken": {**FAULT, "role": None}}
+    assert review(tmp_path, fix(), without_role, duration="300s") == withheld_by(["unproved-fix"])
 
 
 @pytest.mark.parametrize(

@@ -120,6 +120,7 @@ OTHER_STREAM = {
 WITHHELD = {
     "scenario-warning network.bridges.br.vlan_snooping": querying_bridge(),
     "unevaluated-control broken": LARGE | with_fix(small_ports(1000), OTHER_STREAM),
+    "unproved-fix repaired": {"variants": {"repaired": {"role": "fix", "expect": [DELIVERS]}}},
     "expiry-after-end sw (probe)": SHORT_PROBE,
     "scenario-warning timeline.0 (partition)": partitioned("tcp"),
     "scenario-warning timeline.0 (querier)": stopped_querier("r2"),
