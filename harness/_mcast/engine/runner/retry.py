@@ -94,7 +94,7 @@ def is_final(request: RunRequest, outcome: Outcome) -> bool:
 def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     """Return a message for the run's report that states that the run was retried and gives the reason."""
     first = spoilt[0]
-    why = describe_disturbance(first) or "this host may have been overloaded"
+    why = describe_disturbance(first) or "a check was inconclusive"
     seen = f" (see {first.folder})" if first.folder else ""
     if last.backend == VIRTUAL:
         return f"retried in virtual time because {why} during the first run{seen}"

@@ -64,6 +64,14 @@ def test_invalidated_run_is_retried_in_virtual_time_with_remark(
     assert queued(seen) == [False, False]
 
 
+def test_retry_of_an_undisturbed_run_does_not_blame_the_host(make_plan: MakePlan) -> None:
+    first = Outcome(plan=make_plan(), backend="netns", status=Status.INCONCLUSIVE)
+
+    remark = retry.remark([first], replace(first, backend="virtual", status=Status.PASSED))
+
+    assert remark == "retried in virtual time because a check was inconclusive during the first run"
+
+
 def test_retry_in_virtual_time_preserves_comparison(pool: Pool, make_plan: MakePlan) -> None:
     plan = replace(make_plan("late"), expectations=make_plan("late").expectations)
     pool.submit("a", request_of(plan, compare="fake-virtual"))
