@@ -10,7 +10,8 @@ from itertools import combinations, product
 
 from ..assumptions import AssumptionCode
 from ..net.protocols.dialect import Dialect
-from .neighbours import HEAVY_LOSS, PROBES_S, has_unknown_behaviour, multicast_clusters, unicast_traffic
+from .neighbours import HEAVY_LOSS, PROBES_S, has_packet_filters, has_unknown_behaviour, unicast_traffic
+from .snooping_settings import snooping_configurations
 from .topology.next_hops import Routes
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.devices import HostCommand
@@ -52,7 +53,6 @@ class _Cause:
 
 def neighbour_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
     """Yield one assumption for the first occurrence of each cause, if the plan has unicast traffic."""
-    yield from _filtered_tokens(plan)
     yield from _other_interfaces(plan)
     versions = unicast_traffic(plan)
     if not versions:
@@ -88,17 +88,6 @@ def _lost_routes(plan: Plan, traffic: tuple[str, ...]) -> Iterator[ConditionalAs
         if is_fault and len(plan.interfaces_of(action.target)) > 1:
             yield _permanent(plan, _Cause("lost-routes", action.at_s, action.line), others)
             return
-
-
-def _filtered_tokens(plan: Plan) -> Iterator[ConditionalAssumption]:
-    """Yield an assumption if a filter can stop the neighbour discovery of an IPv6 multicast cluster.
-
-    The token of such a cluster is unicast. A lab always resolves its addresses, but the model does not.
-    """
-    for tool in multicast_clusters(plan):
-        if tool.version == 6 and _has_filters(plan):
-            assumption = _permanent(plan, _Cause("ipv6-multicast"), (tool.name,))
-            yield replace(assumption, condition=AssumptionCondition.PREDICTED)
 
 
 def _other_interfaces(plan: Plan) -> Iterator[ConditionalAssumption]:
@@ -251,19 +240,10 @@ def link_peers(plan: Plan) -> dict[End, End]:
     return peers
 
 
-def _has_filters(plan: Plan) -> bool:
-    return any(host.firewall for host in plan.hosts) or any(switch.filters for switch in plan.switches)
-
-
 def _can_drop_solicitations(plan: Plan) -> bool:
-    if _has_filters(plan):
+    snoops = any(item.dialect is Dialect.MLD and item.snooping for _, item in snooping_configurations(plan))
+    if snoops or has_packet_filters(plan):
         return True
-    configurations = [switch.behaviour for switch in plan.switches]
-    configurations += [action.behaviour for action in plan.actions]
-    for configuration in configurations:
-        for dialect, behaviour in configuration.items():
-            if behaviour.storm_control or (dialect is Dialect.MLD and behaviour.snooping):
-                return True
     impairments = (impairment for end in plan.impaired_ever for impairment in end.impairments)
     return any(item.kind is FrameKind.MULTICAST and item.effective_loss for item in impairments)
 

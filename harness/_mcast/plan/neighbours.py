@@ -7,6 +7,7 @@ it with the plan that runs, because the speed can change after planning.
 from collections.abc import Iterator
 from itertools import product
 
+from .snooping_settings import snooping_configurations
 from .topology.next_hops import NextHops
 from .types.conditional import AssumptionCondition
 from .types.impairment import FrameKind, Impairment
@@ -92,6 +93,14 @@ def has_unknown_behaviour(plan: Plan) -> bool:
     if not firewalls:
         return False
     return any(map(filters_link_layer, firewalls))
+
+
+def has_packet_filters(plan: Plan) -> bool:
+    """Return whether a node has a ``firewall``, or a switch has a filter or storm control at any time."""
+    switches = (*plan.switches, *(switch for action in plan.actions for switch in action.switches))
+    if any(host.firewall for host in plan.hosts) or any(switch.filters for switch in switches):
+        return True
+    return any(config.storm_control for _, config in snooping_configurations(plan))
 
 
 def can_stop_resolution(impairment: Impairment) -> bool:

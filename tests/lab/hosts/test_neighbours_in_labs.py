@@ -7,6 +7,7 @@ from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from multicast_harness import open_lab, run_scenario
+from support.scenarios.blocked_discovery import BLOCKED, WORKING
 from support.scenarios.predicted import plan_of
 from support.scenarios.swapped_cables import two_networks
 
@@ -130,3 +131,17 @@ def test_lab_of_a_test_has_no_permanent_entries(tmp_path):
     with open_lab(path, backend="netns", folder=tmp_path / "runs") as lab:
         assert not lab.nodes["n1"].run("ip", "neighbour", "show", "nud", "permanent").stdout
         assert not [item for item in lab.assumptions if item.parameter("cause")]
+
+
+@pytest.mark.parametrize("name", BLOCKED)
+def test_unicast_is_lost_if_a_device_drops_neighbour_discovery(tmp_path, name):
+    outcome = run_scenario(write(tmp_path, BLOCKED[name][0]), backend="netns", folder=tmp_path)
+
+    assert outcome.status is Status.FAILED
+
+
+@pytest.mark.parametrize("name", WORKING)
+def test_unicast_arrives_if_the_neighbour_is_resolved(tmp_path, name):
+    outcome = run_scenario(write(tmp_path, WORKING[name]), backend="netns", folder=tmp_path)
+
+    assert outcome.status is Status.PASSED

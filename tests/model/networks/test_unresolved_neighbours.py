@@ -1,9 +1,10 @@
-"""The model gives no pass if a link forwards the data, but stops ARP or neighbour discovery."""
+"""The model gives no pass if a link or a device forwards the data, but stops ARP or neighbour discovery."""
 
 import pytest
 
 from _mcast.analysis.verdicts.judge import judge_expectation
 from _mcast.analysis.verdicts.model import Status
+from support.scenarios.blocked_discovery import BLOCKED, WORKING
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """
@@ -81,8 +82,7 @@ CASES = {
 
 
 def verdict_of(folder, network, group, steps, bounds):
-    plan = plan_of(folder, SCENARIO.format(network=network, group=group, steps=steps, bounds=bounds))
-    return judge_expectation(history_of(plan), plan.expectations[0])
+    return predict_first(folder, SCENARIO.format(network=network, group=group, steps=steps, bounds=bounds))
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -111,3 +111,29 @@ def test_expectation_can_tolerate_the_outage(tmp_path, expectation, status):
     text = SCENARIO.format(network=SWITCHED, group=IPV4, steps=steps, bounds=expectation)
     plan = plan_of(tmp_path, text.replace("deliver: data, ", ""))
     assert judge_expectation(history_of(plan), plan.expectations[0]).status is status
+
+
+def predict_first(folder, text):
+    plan = plan_of(folder, text)
+    return judge_expectation(history_of(plan), plan.expectations[0])
+
+
+@pytest.mark.parametrize("name", BLOCKED)
+def test_pass_is_inconclusive_if_a_device_drops_neighbour_discovery(tmp_path, name):
+    text, cause = BLOCKED[name]
+    verdict = predict_first(tmp_path, text)
+    assert verdict.status is UNKNOWN
+    assert cause in verdict.got
+
+
+@pytest.mark.parametrize("name", WORKING)
+def test_pass_remains_if_the_neighbour_is_resolved(tmp_path, name):
+    assert predict_first(tmp_path, WORKING[name]).status is PASSED
+
+
+def test_cluster_needs_neighbour_discovery(tmp_path):
+    text = BLOCKED["bridge firewall"][0].partition("traffic:")[0]
+    text += 'traffic: {ring: {corosync: [n1, n2], group: "ff15::1"}}\n'
+    verdict = predict_first(tmp_path, text + "expect: [{cluster: ring, at: 20s, ring: whole}]")
+    assert verdict.status is UNKNOWN
+    assert "drops the neighbour solicitations" in verdict.got

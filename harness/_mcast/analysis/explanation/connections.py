@@ -21,6 +21,7 @@ from .configured_names import with_port_names
 from .firewalls import drops_datagram, trace_firewall, trace_linux_state
 from .hosts import explain_reverse_path_drop
 from .model import HopKind
+from .neighbours import ADVERTISEMENT, SOLICITATION
 from .network_state import NetworkState
 from .reasons import root_causes, sentences, with_chassis_names
 from .routed_path import networks
@@ -30,7 +31,6 @@ from .trace import hops_between
 
 _PROTOCOLS = {"tcp": TCP, "udp": UDP, "vrrp": VRRP}
 _DEFAULT_TTL, _VRRP_TTL = 64, 255
-_SOLICITATION, _ADVERTISEMENT = 135, 136
 _BROADCAST = IPv4Address("255.255.255.255")
 _HOP_LIMIT = 255
 
@@ -200,9 +200,9 @@ def _explain_unresolved(case: TracedDatagram, address: Address) -> str:
         names, group = ("ARP request", "ARP reply"), _BROADCAST
     reverse = replace(case, sender=case.receiver, receiver=case.sender)
     cause = (
-        _trace_drop(_message(case, _SOLICITATION, group), names[0])
-        or _trace_drop(_message(reverse, _ADVERTISEMENT), names[1])
-        or _list_suspects(_message(case, _SOLICITATION))
+        _trace_drop(_message(case, SOLICITATION, group), names[0])
+        or _trace_drop(_message(reverse, ADVERTISEMENT), names[1])
+        or _list_suspects(_message(case, SOLICITATION))
     )
     return sentences(
         network, f"neighbour resolution for {address} fails on {network.hosts[case.sender].owner}", cause
@@ -222,7 +222,7 @@ def _explain_stale(case: TracedDatagram, fault: NeighbourFault) -> str:
     lost = ""
     if moved.action.move.is_announced:
         reverse = replace(case, sender=case.receiver, receiver=case.sender).at(moved.at_s)
-        announcement = _message(reverse, _ADVERTISEMENT, ALL_NODES if address.version == 6 else _BROADCAST)
+        announcement = _message(reverse, ADVERTISEMENT, ALL_NODES if address.version == 6 else _BROADCAST)
         lost = _trace_drop(announcement, moved.action.move.announcement)
     return sentences(network, stale, _describe_move(moved), lost)
 

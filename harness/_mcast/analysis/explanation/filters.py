@@ -101,6 +101,14 @@ def explain_filtered_queries(
     )
 
 
+def explain_filtered_packet(
+    case: TracedDatagram, path: Sequence[DirectedLink], packet: Packet, subject: str
+) -> str:
+    """Describe the first packet filter on a path that drops a packet, or return an empty string."""
+    traffic = _Traffic(case, packet, path[0].near.device, subject)
+    return next((str(why) for index in range(len(path)) if (why := traffic.crossing(path, index))), "")
+
+
 class _Traffic:
     """Checks the packets from one device against the packet filters of the switches on their path.
 

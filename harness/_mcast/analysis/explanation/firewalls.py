@@ -36,14 +36,14 @@ def drops_datagram(
     stream = case.stream
     if not stream.is_udp and problems(case.network.hosts[name].firewall, (stream.protocol,)):
         return None
-    return _dropping_rule(case, name, direction, case.to_packet(case.fragments, state))
+    return drops_packet(case, name, direction, case.to_packet(case.fragments, state))
 
 
 def drops_only_fragments(case: TracedDatagram, name: str) -> bool:
     """Return whether a firewall that drops an incoming datagram would accept it in one piece."""
     packet = case.to_packet(case.fragments)
     whole = replace(packet, fragments=())
-    return bool(packet.fragments) and _dropping_rule(case, name, Direction.IN, whole) == ""
+    return bool(packet.fragments) and drops_packet(case, name, Direction.IN, whole) == ""
 
 
 def drops_exchange(case: TracedDatagram, name: str, direction: Direction) -> str:
@@ -104,7 +104,7 @@ def drops_queries(case: TracedDatagram, name: str, querier: str, group: str = ""
     query = replace(query_packet(ip_address(querier)), size=case.messages.size)
     if group:
         query = replace(query, destination=ip_address(group))
-    return _dropping_rule(case, name, Direction.IN, query)
+    return drops_packet(case, name, Direction.IN, query)
 
 
 def drops_reports(case: TracedDatagram, name: str) -> str | None:
@@ -116,10 +116,11 @@ def drops_reports(case: TracedDatagram, name: str) -> str | None:
     group = ip_address(case.group)
     is_legacy = case.protocol == "igmp" and host.forced_version.get(Dialect.IGMP) in {1, 2}
     report = report_packet(report_source(host, group), group, records=not is_legacy)
-    return _dropping_rule(case, name, Direction.OUT, replace(report, size=case.messages.size))
+    return drops_packet(case, name, Direction.OUT, replace(report, size=case.messages.size))
 
 
-def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
+def drops_packet(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
+    """Like ``drops_datagram``, but for any packet."""
     host = case.network.hosts[name]
     is_recorded = case.is_observed and case.recorded_filters(host.owner) is not None
     has_own_rules = case.network.hosts[host.owner].init or (

@@ -1,4 +1,4 @@
-"""Find the link that stops ARP (RFC 826) or neighbour discovery (RFC 4861) although it forwards the data.
+"""Find the link, filter or snooping table that stops ARP (RFC 826) or neighbour discovery (RFC 4861).
 
 These messages need both directions of a link, and a bond hashes them separately from the data. Linux confirms
 an existing entry with unicast probes, and falls back to a broadcast or multicast request. Unicast stops if
@@ -6,24 +6,33 @@ neither exchange succeeds.
 """
 
 import math
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv6Address
+from typing import NamedTuple
 
 from _mcast.net.protocols.dialect import solicited_node
+from _mcast.net.protocols.firewall.packet import ICMPV6, Direction, Packet
 from _mcast.net.protocols.link_aggregation import arp_headers, datagram_headers
-from _mcast.plan.neighbours import QUEUED_S, crosses_router
+from _mcast.net.wire.membership import Address
+from _mcast.plan.neighbours import PROBES_S, QUEUED_S, crosses_router, unicast_traffic
 from _mcast.plan.resolve.addresses import mac_bytes
 from _mcast.plan.types.model import ActionKind, Cast, PlanHost
+from .filters import explain_filtered_packet
+from .firewalls import drops_packet
 from .model import Hop
 from .network_state import DirectedLink, Frames
 from .path import reverse_path
 from .reasons import sentences
 from .subject import TracedDatagram, link_effect
+lazy from .switches import describe_pruning
 
 _ARP_BYTES, _DISCOVERY_BYTES = 28, 72
 _HOP_LIMIT = 255
-_RECOVERIES = frozenset({ActionKind.BOOT, ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR})
+SOLICITATION, ADVERTISEMENT = 135, 136
+_RESETS = frozenset({ActionKind.BOOT, ActionKind.RESTART_NODE, ActionKind.LINK_UP, ActionKind.INTERFACE_UP})
+"""The steps after which their own host has no neighbour entries."""
+_RECOVERIES = _RESETS | {ActionKind.ADD_ADDRESS, ActionKind.RESTORE, ActionKind.REPAIR}
 """The steps after which a host may have no neighbour entry."""
 
 _STEP_DELAY_S = 0.01
@@ -35,7 +44,15 @@ _CHECK_INTERVAL_S = 35.0
 _MIN_RISK = 0.05
 """The lowest probability of an outage that counts. The other seeds of a review find a similar share."""
 
-_Exchange = tuple[Frames, Frames]
+
+class _Message(NamedTuple):
+    """The frames of a message, and its IP packet. ARP has no packet, so no IP filter applies to it."""
+
+    frames: Frames
+    packet: Packet | None = None
+
+
+_Exchange = tuple[_Message, _Message]
 """A request and its reply."""
 
 
@@ -86,7 +103,7 @@ def with_unresolved(case: TracedDatagram, hop: Hop) -> Hop:
 
 
 def find_unresolved(case: TracedDatagram) -> Iterator[Unresolved]:
-    """Yield each hop of a unicast datagram on which a link can drop the requests for the next hop.
+    """Yield each hop of a unicast datagram on which the resolution of the next hop can fail.
 
     Yield nothing if the datagram would be lost anyway.
     """
@@ -101,18 +118,51 @@ def find_unresolved(case: TracedDatagram) -> Iterator[Unresolved]:
         risk, cause = _trace_exchange(within, resolution)
         if not risk or (data_loss := _data_loss(case)) == 1:
             continue
-        recoveries = (step.at_s for step in network.until(case.at_s) if step.action.kind in _RECOVERIES)
-        first_use_s = min(max([case.stream.start_s, *recoveries]) + _STEP_DELAY_S, case.at_s)
+        recoveries = [step for step in network.until(case.at_s) if step.action.kind in _RECOVERIES]
+        since_s = max([case.stream.start_s, *(step.at_s for step in recoveries)])
+        first_use_s = min(since_s + _STEP_DELAY_S, case.at_s)
+        attempts = [within.at(at_s) for at_s in (first_use_s, min(first_use_s + PROBES_S, case.at_s))]
+        probe_risk = _trace_exchange(within, probing)[0]
+        if not probe_risk and _learns_from_peer(within, since_s):
+            continue
         verb = "fails" if risk == 1 else "can fail"
         yield Unresolved(
             cause=f"{protocol} for {address} {verb} on {sender.owner}, because {cause}",
             is_permanent_in_lab=bool(within.destination) and crosses_router(network.plan, case.stream.name),
             is_data_lossy=data_loss > 0,
             request_risk=risk,
-            probe_risk=_trace_exchange(within, probing)[0],
+            probe_risk=probe_risk,
             first_use_s=first_use_s,
-            first_use_risk=_trace_exchange(within.at(first_use_s), resolution)[0],
+            first_use_risk=min(_trace_exchange(attempt, resolution)[0] for attempt in attempts),
         )
+
+
+def drops_discovery(case: TracedDatagram) -> bool:
+    """Return whether a device drops a message that resolves a hop of an IPv6 datagram, ignoring the links."""
+    for within in _hops(case):
+        sender, next_hop = case.network.hosts[within.enters_at], case.network.hosts[within.receiver]
+        (request, reply), _ = _discovery(sender, next_hop, next_hop.unicast_for(case.stream.group))
+        path = within.path_between()
+        if _describe_drop(within, path, request) or _describe_drop(within, reverse_path(path), reply):
+            return True
+    return False
+
+
+def _learns_from_peer(case: TracedDatagram, since_s: float) -> bool:
+    """Return whether a host learns the address of its peer from a solicitation of that peer.
+
+    The peer must send unicast too, and have no entry itself at ``since_s``.
+    """
+    network, stream = case.network, case.stream
+    sender, peer = network.hosts[case.enters_at], network.hosts[case.receiver]
+    is_mutual = {sender.owner, peer.owner} <= {network.hosts[name].owner for name in stream.senders}
+    if not is_mutual or unicast_traffic(network.plan).get(stream.name) != 6:
+        return False
+    resets = (step.action for step in network.steps if step.at_s == since_s and step.action.kind in _RESETS)
+    if since_s > stream.start_s and all(peer.name not in action.devices for action in resets):
+        return False
+    resolution, _ = _discovery(peer, sender, sender.unicast_for(stream.group))
+    return not _trace_exchange(replace(case, enters_at=peer.name, receiver=sender.name), resolution)[0]
 
 
 def _hops(case: TracedDatagram) -> Iterator[TracedDatagram]:
@@ -137,14 +187,36 @@ def _data_loss(case: TracedDatagram) -> float:
 
 
 def _trace_exchange(case: TracedDatagram, exchange: _Exchange) -> tuple[float, str]:
-    """Return the probability that all attempts of an exchange fail, and the worst link's effect."""
+    """Return the probability that all attempts of an exchange fail, and the main cause."""
     request, reply = exchange
     path = case.path_between()
-    there, back = _trace_frames(case, path, request), _trace_frames(case, reverse_path(path), reply)
+    there, back = _trace_message(case, path, request), _trace_message(case, reverse_path(path), reply)
     return (1 - there[0] * back[0]) ** _ATTEMPTS, (there if there[0] <= back[0] else back)[1]
 
 
-def _trace_frames(case: TracedDatagram, path: Iterable[DirectedLink], frames: Frames) -> tuple[float, str]:
+def _trace_message(
+    case: TracedDatagram, path: Sequence[DirectedLink], message: _Message
+) -> tuple[float, str]:
+    """Like ``_trace_frames``, but also apply the firewalls, filters and snooping tables on the path."""
+    why = _describe_drop(case, path, message)
+    return (0.0, why) if why else _trace_frames(case, path, message.frames)
+
+
+def _describe_drop(case: TracedDatagram, path: Sequence[DirectedLink], message: _Message) -> str:
+    """Name the device that drops a neighbour discovery message, or return an empty string."""
+    if (packet := message.packet) is None or not path:
+        return ""
+    subject = f"the neighbour {'solicitations' if packet.message_type == SOLICITATION else 'advertisements'}"
+    for name, direction in ((path[0].near.device, Direction.OUT), (path[-1].far.device, Direction.IN)):
+        if rule := drops_packet(case, name, direction, packet):
+            return f"the firewall on {case.network.hosts[name].owner} drops {subject} (rule: {rule})"
+    for link in path[1:] if packet.destination.is_multicast else ():
+        if why := describe_pruning(case, link.near, packet):
+            return why
+    return explain_filtered_packet(case, path, packet, subject)
+
+
+def _trace_frames(case: TracedDatagram, path: Sequence[DirectedLink], frames: Frames) -> tuple[float, str]:
     """Return the share of the frames that a path delivers, and the effect of a link that drops some."""
     delivered, cause = 1.0, ""
     for link in path:
@@ -163,21 +235,39 @@ def _arp(sender: PlanHost, receiver: PlanHost) -> tuple[_Exchange, _Exchange]:
     own, other = mac_bytes(sender.mac), mac_bytes(receiver.mac)
     probe = Frames(multicast=False, size=_ARP_BYTES, hops=0, headers=arp_headers(own, other))
     request = replace(probe, broadcast=True, headers=arp_headers(own))
-    reply = replace(probe, headers=arp_headers(other, own))
-    return (request, reply), (probe, reply)
+    reply = _Message(replace(probe, headers=arp_headers(other, own)))
+    return (_Message(request), reply), (_Message(probe), reply)
 
 
-def _discovery(sender: PlanHost, receiver: PlanHost, target: IPv6Address) -> tuple[_Exchange, _Exchange]:
+def _discovery(sender: PlanHost, receiver: PlanHost, target: Address) -> tuple[_Exchange, _Exchange]:
     """Return the frames that resolve an IPv6 address, and the frames that confirm it.
 
-    A request has the source address of the waiting datagram, but a probe has the link-local address.
+    A request has the source address of the waiting datagram. A probe, and a router's request for a datagram
+    that it forwards, have the link-local address.
     """
-    macs = mac_bytes(sender.mac), mac_bytes(receiver.mac)
-    exchanges = []
-    source = sender.unicast_for(target)
-    for own, to in ((source, solicited_node(target)), (sender.link_local or source, target)):
-        headers = datagram_headers(macs, (own, to), (0, 0), fragmented=False)
-        request = Frames(multicast=to.is_multicast, size=_DISCOVERY_BYTES, hops=_HOP_LIMIT, headers=headers)
-        headers = datagram_headers((macs[1], macs[0]), (target, own), (0, 0), fragmented=False)
-        exchanges.append((request, replace(request, multicast=False, headers=headers)))
-    return exchanges[0], exchanges[1]
+    own, other = mac_bytes(sender.mac), mac_bytes(receiver.mac)
+
+    def exchange(source: Address, to: Address) -> _Exchange:
+        request = _discovery_message(SOLICITATION, (own, other), source, to)
+        return request, _discovery_message(ADVERTISEMENT, (other, own), target, source)
+
+    link_local = sender.link_local or sender.unicast_for(target)
+    source = link_local if sender.forwards else sender.unicast_for(target)
+    return exchange(source, solicited_node(IPv6Address(target))), exchange(link_local, target)
+
+
+def _discovery_message(
+    message_type: int, macs: tuple[bytes, bytes], source: Address, to: Address
+) -> _Message:
+    headers = datagram_headers(macs, (source, to), (0, 0), fragmented=False)
+    return _Message(
+        Frames(multicast=to.is_multicast, size=_DISCOVERY_BYTES, hops=_HOP_LIMIT, headers=headers),
+        Packet(
+            protocol=ICMPV6,
+            source=source,
+            destination=to,
+            message_type=message_type,
+            hops=_HOP_LIMIT,
+            size=_DISCOVERY_BYTES,
+        ),
+    )

@@ -12,6 +12,7 @@ from functools import cached_property
 
 from _mcast.net.protocols.causes import CauseKind, TableChangeCause
 from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.forwarding_rules import ForwardingTables
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.plan.resolve.device_names import chassis_of, owner_of
@@ -147,6 +148,8 @@ class NetworkState:
         self.hosts: dict[str, PlanHost] = {host.name: host for host in self.plan.hosts}
         self.switches: dict[str, PlanSwitch] = {switch.name: switch for switch in self.plan.switches}
         self.steps = executed_steps(history, self.plan)
+        self.forwarding_tables: dict[tuple[str, float], ForwardingTables] = {}
+        """A cache of the MLD forwarding tables, keyed by switch and time."""
         self._far: dict[End, End] = {}
         self._link_of: dict[End, PlanLink] = {}
         for host in self.plan.hosts:

@@ -15,10 +15,11 @@ from _mcast.net.protocols.bridge_table import MAX_BRIDGE_SOURCES, is_source_list
 from _mcast.net.protocols.causes import NO_CAUSE, CauseKind
 from _mcast.net.protocols.dialect import never_pruned
 from _mcast.net.protocols.effects import ForwardingMode, SnoopingTable, TableChange, Unregistered
+from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
 from _mcast.net.protocols.snooping_config import FloodUntil, Lookup, SnoopingConfig
 from _mcast.net.wire.ethernet import multicast_mac
-from _mcast.plan.types.model import PlanSwitch
+from _mcast.plan.types.model import End, PlanSwitch
 from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.source.duration import text as seconds
 from _mcast.text import count
@@ -93,6 +94,20 @@ def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
         cause=cause,
         is_transient=is_transient(reasons),
     )
+
+
+def describe_pruning(case: TracedDatagram, egress: End, packet: Packet) -> str:
+    """State that snooping withholds an IPv6 multicast packet from a port, or return an empty string."""
+    switch, group = egress.device, packet.destination
+    config = case.behaviour(switch)
+    if config is None or not config.snooping or switch in case.network.plan.real_switches:
+        return ""
+    planes = case.network.forwarding_tables
+    if (switch, case.at_s) not in planes:
+        planes[switch, case.at_s] = forwarding(case.network.switches[switch], config, case.tables(switch))
+    if planes[switch, case.at_s].rule(group, packet.source, egress.port).passes:
+        return ""
+    return f"snooping on {switch} does not forward {group} to port {case.towards(switch, egress.port)}"
 
 
 def _cause(case: TracedDatagram, rule: ForwardingRule, why: str, reasons: tuple[Evidence, ...]) -> str:

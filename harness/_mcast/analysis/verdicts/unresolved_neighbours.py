@@ -1,4 +1,4 @@
-"""Find the passes that ignore a link which drops ARP or neighbour discovery, but not the data.
+"""Find the passes that ignore a link or a device which drops ARP or neighbour discovery, but not the data.
 
 A real host then stops sending at a random time, which a run with permanent neighbour entries cannot show.
 """
@@ -6,11 +6,17 @@ A real host then stops sending at a random time, which a run with permanent neig
 import math
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import combinations, pairwise, product
+from itertools import chain, combinations, pairwise, product
 from typing import NamedTuple
 
 from _mcast.plan.neighbour_assumptions import link_peers
-from _mcast.plan.neighbours import QUEUED_S, can_stop_resolution, resolves_neighbours
+from _mcast.plan.neighbours import (
+    PROBES_S,
+    QUEUED_S,
+    can_stop_resolution,
+    has_packet_filters,
+    resolves_neighbours,
+)
 from _mcast.plan.types.impairment import Impairment
 from _mcast.plan.types.model import (
     Cast,
@@ -26,7 +32,7 @@ from _mcast.plan.types.model import (
 )
 from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.corosync import PlanCorosync
-from ..explanation.neighbours import Unresolved, find_unresolved, is_cut
+from ..explanation.neighbours import Unresolved, drops_discovery, find_unresolved, is_cut
 from ..explanation.network_state import NetworkState
 from ..explanation.subject import TracedDatagram
 from ..observations.history import History
@@ -57,7 +63,8 @@ _Connection = list[list[_Flow]]
 
 def describe_unresolved_neighbour(history: History, expectation: Expectation) -> str:
     """State which failure of neighbour resolution could reverse a pass. Return "" if there is none."""
-    for since_s, start_s, until_s in _faulty_periods(history.plan):
+    periods = chain(_faulty_periods(history.plan), _blocked_periods(history, expectation))
+    for since_s, start_s, until_s in periods:
         at_s = min(until_s, end_time_s(expectation)) - _INSTANT_S
         from_s = max(since_s, _sensitive_from_s(expectation, at_s - since_s))
         if at_s < max(start_s, since_s + QUEUED_S, from_s):
@@ -94,6 +101,47 @@ def _faulty_periods(plan: Plan) -> Iterator[tuple[float, float, float]]:
                 faulty_since_s.pop(end, None)
         if faulty_since_s and until_s > at_s:
             yield min(faulty_since_s.values()), at_s, until_s
+
+
+def _blocked_periods(history: History, expectation: Expectation) -> Iterator[tuple[float, float, float]]:
+    """Like ``_faulty_periods``, but for the filters and snooping tables that stop neighbour discovery.
+
+    Such a fault begins with a step or with the traffic, and can end with any change of a snooping table.
+    """
+    paths = chain.from_iterable(_connections(history, expectation))
+    flows = [flow for path in paths for flow in path if flow.stream.group.version == 6]
+    from_s, end_s = _sensitive_from_s(expectation, math.inf) - QUEUED_S, end_time_s(expectation)
+    starts_s = {flow.stream.start_s for flow in flows}
+    times_s = {at_s for at_s in (*starts_s, *(step.at_s for step in history.steps)) if at_s < end_s}
+    since_s = math.inf
+    for start_s, until_s in pairwise((*sorted(times_s), end_s) if flows else ()):
+        last_s = until_s - _INSTANT_S
+        samples_s = {min(max(start_s + PROBES_S, from_s), last_s), last_s}
+        if last_s < from_s or not any(_is_blocked(history, flows, at_s) for at_s in samples_s):
+            since_s = math.inf
+            continue
+        since_s = min(since_s, start_s)
+        tables = (
+            history.switches.change_times(item.name, start_s, until_s) for item in history.plan.switches
+        )
+        for period in pairwise(sorted({start_s, until_s}.union(*tables))):
+            yield since_s, *period
+
+
+def _is_blocked(history: History, flows: list[_Flow], at_s: float) -> bool:
+    """Return whether a device stops the neighbour discovery of any flow."""
+    network = NetworkState(history, at_s)
+    depends_on_sender = has_packet_filters(history.plan) or history.plan.linux_hosts
+    is_dropped: dict[tuple[str, str], bool] = {}
+    for flow in flows:
+        case = _traced(network, flow, at_s)
+        # Snooping treats all senders on a switch alike, which saves most traces of a large mesh.
+        key = case.sender if depends_on_sender else network.hosts[case.sender].switch, flow.receiver
+        if key not in is_dropped:
+            is_dropped[key] = drops_discovery(case)
+        if is_dropped[key] and any(find_unresolved(case)):
+            return True
+    return False
 
 
 def _drops_everything(impairment: Impairment) -> bool:

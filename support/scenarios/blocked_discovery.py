@@ -1,0 +1,68 @@
+"""Scenarios in which a firewall or MLD snooping forwards IPv6 unicast, but may drop neighbour discovery."""
+
+_SCENARIO = """\
+scenario: Neighbour discovery crosses a filter
+source: a test
+duration: {end_s}s
+speed: 25
+network: {network}
+traffic: {{data: {{mesh: [n1, n2], group: "ff15::1", ttl: 4, interval: 1s, start: {start_s}s}}}}
+timeline: [{steps}]
+expect: [{{deliver: data, by: unicast, senders: n1, to: n2, from: {from_s}s, result: all}}]
+"""
+_UNMANAGED = "profile: unmanaged"
+_UDP, _ICMP, _DROP = "-A {0} -p udp -j ACCEPT", "-A {0} -p ipv6-icmp -j ACCEPT", "-P {0} DROP"
+_ON_LINK = "-A {0} -p ipv6-icmp -m hl --hl-eq 255 -j ACCEPT"
+_SNOOPING = "profile: class-c, mld: {snooping: on, floods_link_groups: off, membership_interval: 30s"
+_FLAP = "{at: 40s, link_down: n2}, {at: 50s, link_up: n2}"
+_NO_QUERIER = _SNOOPING + "}"
+_QUERIER = _SNOOPING + ", querier: {query_interval: 12s, max_response: 10s}}"
+
+
+def _scenario(network, *, steps="", start_s=0, from_s=1):
+    return _SCENARIO.format(network=network, steps=steps, start_s=start_s, from_s=from_s, end_s=from_s + 20)
+
+
+def _switched(switch, receiver="", **timing):
+    nodes = f"n1: {{on: a}}, n2: {{on: a, {receiver}}}"
+    return _scenario(f"{{switches: {{a: {{{switch}}}}}, nodes: {{{nodes}}}}}", **timing)
+
+
+def _rules(chain, rules):
+    return [rule.format(chain) for rule in rules]
+
+
+def _host_firewall(chain, *rules):
+    return _switched(_UNMANAGED, f"firewall: {{ip6tables: {_rules(chain, rules)}}}")
+
+
+def _bridge_firewall(*rules):
+    firewall = f"forward_firewall: {{ip6tables: {_rules('FORWARD', rules)}}}"
+    return _switched(f"profile: linux-bridge, snooping: off, {firewall}")
+
+
+def _router_firewall(*rules):
+    commands = [f"ip6tables {rule}" for rule in _rules("INPUT", rules)]
+    return _scenario(
+        f"{{switches: {{a: {{{_UNMANAGED}}}, b: {{{_UNMANAGED}}}}}, nodes: {{n1: {{on: a}}, n2: {{on: b}}}}, "
+        f"routers: {{r1: {{nics: {{eth0: {{on: a}}, eth1: {{on: b}}}}, linux: {{commands: {commands}}}}}}}}}"
+    )
+
+
+BLOCKED = {
+    "host firewall": (_host_firewall("OUTPUT", _UDP, _DROP), "firewall on n2 drops the neighbour advert"),
+    "bridge firewall": (_bridge_firewall(_UDP, _DROP), "which drops the neighbour solicitations"),
+    "router firewall": (_router_firewall(_DROP), "firewall on r1 drops the neighbour solicitations"),
+    "expired groups": (_switched(_NO_QUERIER, start_s=70, from_s=71), "snooping on a does not forward"),
+}
+"""The scenarios in which Linux loses the unicast, each with a part of the cause."""
+WORKING = {
+    "host firewall with ICMPv6": _host_firewall("INPUT", _UDP, _ON_LINK, _DROP),
+    "dropped probes": _host_firewall("INPUT", "-A {0} -s fe80::/10 -j DROP"),
+    "bridge firewall with ICMPv6": _bridge_firewall(_UDP, _ICMP, _DROP),
+    "router firewall with ICMPv6": _router_firewall(_ICMP, _DROP),
+    "resolved before the expiry": _switched(_NO_QUERIER, from_s=71),
+    "refreshed groups": _switched(_QUERIER, start_s=70, from_s=71),
+    "solicitation from the peer": _switched(_QUERIER, steps=_FLAP, from_s=53),
+}
+"""The scenarios in which Linux delivers the unicast."""
