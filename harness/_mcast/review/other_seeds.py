@@ -40,6 +40,8 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
     Raises KeyboardInterrupt.
     """
     plan = predicted.plan
+    # Only the model's verdicts have this counterexample, but it applies to the pass of a lab too.
+    yield from (item for item in predicted.assumptions if item.parameter("cause") == "postponed-report")
     if _may_depend_on_seed(predicted, history):
         yield from _try_seeds(predicted)
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
@@ -73,16 +75,14 @@ def _try_variations(
 
 def _try_seeds(predicted: Outcome) -> Iterator[Assumption]:
     plan, events = predicted.plan, 0
-    # The delay of a postponed report has a long tail, which a few seeds would miss.
-    has_long_tail = any(item.parameter("cause") == "postponed-report" for item in predicted.assumptions)
-    max_events = 10 * _MAX_EVENTS if has_long_tail else _MAX_EVENTS
     for count, seed in enumerate(range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS)):
-        if events > max_events and count >= _MIN_SEEDS:
+        if events > _MAX_EVENTS and count >= _MIN_SEEDS:
             return
         prediction = predict_or_interrupt(replace(plan, seed=seed))
         events += prediction.events
         for passed, verdict in zip(predicted.verdicts, prediction.outcome.verdicts, strict=False):
-            if verdict.status is Status.FAILED:
+            # A report's delay can also decide whether neighbour discovery works.
+            if verdict.status in {Status.FAILED, Status.INCONCLUSIVE}:
                 yield _report(plan, seed, passed, verdict)
 
 

@@ -10,22 +10,26 @@ from _mcast.engine.runner.predict import predict
 from _mcast.plan.build import build_all
 from _mcast.review import other_seeds
 
+RESTART = "{at: 15s, restart_switch: sw1}"
 
-def predict_restart(group, from_s):
+
+def predict_restart(group, from_s, steps=RESTART, interval_s=260):
     """Predict a restart of the root. Its ports forward again at 45 s, and its BPDUs trigger sw2's queries."""
+    bridge = "profile: linux-bridge, stp: {mode: stp}, source_filtering: on"
+    bridge += f", membership_interval: {interval_s}s"
     text = f"""
         scenario: A restart behind a querier that queries every 2 s
         source: agreement.datagram_agreement
         duration: {from_s + 3}s
         network:
           switches:
-            sw1: {{profile: linux-bridge, stp: {{mode: stp}}, source_filtering: on}}
-            sw2: {{profile: linux-bridge, stp: {{mode: stp}}, source_filtering: on, querier: on}}
+            sw1: {{{bridge}}}
+            sw2: {{{bridge}, querier: on}}
           nodes: {{n1: {{on: sw2}}, n2: {{on: sw1}}}}
           links: [[sw1, sw2]]
           spanning_tree: {{root: sw1}}
         traffic: {{feed: {{group: "{group}", senders: n1, receivers: n2}}}}
-        timeline: [{{at: 15s, restart_switch: sw1}}]
+        timeline: [{steps}]
         expect: [{{deliver: feed, from: {from_s}s, result: all}}]
     """
     (plan,) = build_all(Path("case.scenario.yaml"), text=text)
@@ -34,19 +38,28 @@ def predict_restart(group, from_s):
     return prediction
 
 
+def is_postponed(findings):
+    return any(item.parameter("cause") == "postponed-report" for item in findings)
+
+
 @pytest.mark.parametrize(
-    ("group", "from_s", "is_listed"),
-    [("ff15::77", 70, True), ("ff15::77", 120, False), ("239.1.1.1", 70, False)],
+    ("group", "from_s", "is_withheld"),
+    [("ff15::77", 80, True), ("ff15::77", 105, True), ("ff15::77", 140, False), ("239.1.1.1", 70, False)],
 )
-def test_postponed_report_is_an_assumption_only_for_mld_soon_after_the_fault(group, from_s, is_listed):
-    causes = [item.parameter("cause") for item in predict_restart(group, from_s).outcome.assumptions]
-    assert ("postponed-report" in causes) is is_listed
+def test_postponed_report_withholds_only_a_pass_for_mld_soon_after_the_fault(group, from_s, is_withheld):
+    assert is_postponed(predict_restart(group, from_s).outcome.counterexamples) is is_withheld
 
 
-@pytest.mark.slow
-def test_review_exceeds_its_usual_event_budget_to_find_a_postponed_report(monkeypatch):
-    prediction = predict_restart("ff15::77", 62)
-    monkeypatch.setattr(other_seeds, "_MAX_EVENTS", 2 * prediction.events)
+@pytest.mark.parametrize(
+    ("group", "interval_s", "is_withheld"),
+    [("ff15::77", 60, True), ("ff15::77", 100, False), ("239.1.1.1", 60, False)],
+)
+def test_postponed_report_can_let_a_short_membership_expire(group, interval_s, is_withheld):
+    outcome = predict_restart(group, 120, steps="", interval_s=interval_s).outcome
+    assert is_postponed(outcome.counterexamples) is is_withheld
+
+
+def test_review_of_a_lab_takes_the_postponed_report_from_the_model():
+    prediction = predict_restart("ff15::77", 105)
     history = History(prediction.records, prediction.outcome.plan)
-    findings = other_seeds.find_failing_seeds(prediction.outcome, history)
-    assert any(int(finding.parameter("seed")) > history.plan.seed + 3 for finding in findings)
+    assert is_postponed([next(other_seeds.find_failing_seeds(prediction.outcome, history))])

@@ -41,7 +41,7 @@ lazy from _mcast.analysis.explanation import explain
 from ..defaults.vendor_defaults import Domain, Evaluated
 from ..pairs import Pair, select
 from .kernel_races import depends_on_bond_return, depends_on_bridge_race, may_omit_older_member
-from .report_times import DelayedUpdate, delayed_updates
+from .report_times import DelayedUpdate, delayed_updates, longest_postponement_s
 
 HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
@@ -64,7 +64,7 @@ _REASONS = {
     "response-time": "hosts send reports after a random delay, which can move a change of the snooping "
     "tables across a time in the expectation",
     "postponed-report": "each MLDv2 general query restarts the random delay of a Linux host, so frequent "
-    "queries can postpone its report beyond the max response time",
+    "queries can postpone its report far beyond the max response time",
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
     "response decides whether a membership expires",
     "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
@@ -125,8 +125,7 @@ class RandomOutcomes:
                 causes.append("lost-reports")
             if self._depends_on_join_order(evaluated, domain):
                 causes.append("join-order")
-            if self._may_expire_before_renewal(evaluated, domain):
-                causes.append("late-renewal")
+            causes += self._renewal_races(evaluated, domain)
             has_race = depends_on_bridge_race(self._plan, evaluated, domain)
             if has_race or self._depends_on_bridge_timers(expectation, evaluated, domain):
                 causes.append("bridge-timer")
@@ -144,7 +143,8 @@ class RandomOutcomes:
             )
             # No seed of the model shows this loss, but the kernel has it in one order of the reports.
             is_lost = cause == "older-report" and evaluated.receivers_are_members and not needs_loss
-            yield as_counterexample(found) if is_lost else found
+            # The delay of a postponed report has a long tail, which other seeds would miss.
+            yield as_counterexample(found) if is_lost or cause == "postponed-report" else found
 
     # --- random loss ----------------------------------------------------------------------------------------
 
@@ -289,17 +289,19 @@ class RandomOutcomes:
                 return True
         return False
 
-    def _may_expire_before_renewal(self, evaluated: Evaluated, domain: Domain) -> bool:
-        if not domain.groups:
-            return False
+    def _renewal_races(self, evaluated: Evaluated, domain: Domain) -> Iterator[str]:
+        """Yield the reasons why a membership can expire before the report that renews it."""
         timers = {(querier.query_interval_s, querier.max_response_s) for querier in domain.queriers}
         for (name, config), (interval_s, response_s) in product(self._configurations, timers):
             timeout_s = config.membership_interval_s
-            is_marginal = 0 < timeout_s < evaluated.until_s and abs(timeout_s - interval_s) < response_s
-            is_active = config.snooping and config.dialect is domain.dialect
-            if is_marginal and is_active and _is_relevant(name, evaluated, domain):
-                return True
-        return False
+            is_active = domain.groups and config.snooping and config.dialect is domain.dialect
+            if is_active and 0 < timeout_s < evaluated.until_s and _is_relevant(name, evaluated, domain):
+                if abs(timeout_s - interval_s) < response_s:
+                    yield "late-renewal"
+                if config.dialect is Dialect.MLD:
+                    postponement_s = longest_postponement_s(self._history, name, response_s)
+                    if postponement_s > max(response_s, timeout_s - response_s):
+                        yield "postponed-report"
 
     def _depends_on_bridge_timers(
         self, expectation: Expectation, evaluated: Evaluated, domain: Domain

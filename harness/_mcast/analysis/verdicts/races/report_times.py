@@ -2,7 +2,7 @@
 
 import math
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from _mcast.analysis.observations.history import History
@@ -21,7 +21,7 @@ _REPETITION_S = {
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
-_NEGLIGIBLE_PROBABILITY = 0.01
+_NEGLIGIBLE_PROBABILITY = 0.001
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,13 +39,27 @@ class DelayedUpdate:
 
     def postponement_s(self, response_s: float) -> float:
         """Return the time by which queries within the max response time can plausibly delay the change."""
-        query_s, probability = self.earliest_s, 1.0
-        for next_s in self.restarts_s:
-            probability *= 1 - (next_s - query_s) / response_s
-            if probability < _NEGLIGIBLE_PROBABILITY:
-                break
-            query_s = next_s
-        return query_s - self.earliest_s
+        return _postponement_s(self.earliest_s, self.restarts_s, response_s)
+
+
+def _postponement_s(first_s: float, restarts_s: Iterable[float], response_s: float) -> float:
+    query_s, probability = first_s, 1.0
+    for next_s in restarts_s:
+        probability *= 1 - (next_s - query_s) / response_s
+        if probability < _NEGLIGIBLE_PROBABILITY:
+            break
+        query_s = next_s
+    return query_s - first_s
+
+
+def longest_postponement_s(history: History, switch: str, response_s: float) -> float:
+    """Return the longest time by which the queries at a switch can plausibly postpone an MLDv2 report."""
+    events = [event for event in history.switches.until(switch, math.inf) if isinstance(event, Igmp)]
+    if not any((event.protocol, event.what) == ("mld", "report v2") for event in events):
+        return 0.0
+    queries_s = [event.at_s for event in events if _is_general_query(event, Dialect.MLD)]
+    delays_s = (_postponement_s(at_s, queries_s[index:], response_s) for index, at_s in enumerate(queries_s))
+    return max(delays_s, default=0.0)
 
 
 def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
