@@ -260,6 +260,8 @@ class AssumptionCode(StrEnum):
     """The lab limits the storm of a loop."""
     RAPID_CONVERGENCE = "rapid-convergence", AssumptionKind.STAND_IN
     """RSTP converges immediately."""
+    COMPUTED_TREE = "computed-tree", AssumptionKind.STAND_IN
+    """A lab's pass depends on a Linux bridge that neither sends queries nor snoops until a port forwards."""
     PERMANENT_NEIGHBOURS = "permanent-neighbours", AssumptionKind.STAND_IN
     """Permanent entries replace neighbour resolution, which matters for the given ``cause``."""
     NEIGHBOUR_TIMERS = "neighbour-timers", AssumptionKind.STAND_IN

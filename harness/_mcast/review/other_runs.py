@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import chain
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Record
@@ -19,13 +18,14 @@ from .bond_cases import find_failing_bond_cases
 from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
 from .other_seeds import find_failing_seeds
+from .stp_ports import find_omitted_stp_effects
 from .variations import Variations, without_command
 
 
 def reproduce(outcome: Outcome, records: Sequence[Record]) -> Prediction | None:
     """Return the model's run of a passing outcome. Raises KeyboardInterrupt.
 
-    Return None if the model does not pass. The lab is then the better evidence, and the model adds nothing.
+    Return None if the model does not pass. The lab is then usually the better evidence.
     """
     if outcome.backend == MODEL and outcome.other is None:
         return Prediction(outcome=outcome, records=tuple(records))
@@ -36,30 +36,31 @@ def reproduce(outcome: Outcome, records: Sequence[Record]) -> Prediction | None:
 def with_failing_run(outcome: Outcome, prediction: Prediction | None, variations: Variations) -> Outcome:
     """Add the first counterexample that another default or seed provides. Raises KeyboardInterrupt.
 
-    Nothing is tried if the pass is already withheld, or without the ``prediction`` that reproduces it.
+    Nothing is tried if the pass is already withheld.
     """
-    if (
-        prediction is None
-        or outcome.counterexamples
-        or outcome.review.refutes_fix
-        or not is_predictable(outcome)
-    ):
+    if outcome.counterexamples or outcome.review.refutes_fix or not is_predictable(outcome):
         return outcome
-    predicted, history = prediction.outcome, History(prediction.records, outcome.plan)
-    findings = chain(
-        find_failing_defaults(outcome, history, variations),
-        _find_failing_ports(outcome, variations),
-        find_failing_bond_cases(variations),
-        find_failing_seeds(predicted, history),
-        find_failing_kernels(outcome.plan),
-    )
     found: dict[object, Assumption] = {}
-    for finding in findings:
+    for finding in _find_failing_runs(outcome, prediction, variations):
         shown = finding if variations.planner is None else without_command(finding)
         found.setdefault((finding.code, subjects_of(finding)), shown)
         if unaccepted((finding,), outcome.plan.accepted):
             break
     return replace(outcome, review=replace(outcome.review, doubts=(*outcome.review.doubts, *found.values())))
+
+
+def _find_failing_runs(
+    outcome: Outcome, prediction: Prediction | None, variations: Variations
+) -> Iterator[Assumption]:
+    if prediction is None:  # the model has not reproduced the pass of a lab
+        yield from find_omitted_stp_effects(outcome.plan)
+        return
+    history = History(prediction.records, outcome.plan)
+    yield from find_failing_defaults(outcome, history, variations)
+    yield from _find_failing_ports(outcome, variations)
+    yield from find_failing_bond_cases(variations)
+    yield from find_failing_seeds(prediction.outcome, history)
+    yield from find_failing_kernels(outcome.plan)
 
 
 def _find_failing_ports(outcome: Outcome, variations: Variations) -> Iterator[Assumption]:
