@@ -12,7 +12,7 @@ from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.errors import HarnessError
 from _mcast.plan.types.bonds import MERGED_SETTINGS
-from _mcast.plan.types.model import ActionKind, Plan
+from _mcast.plan.types.model import ActionKind, ExpectLoad, Plan
 from _mcast.scenario.sections.bonds import BondCase
 from _mcast.verdict.counterexamples import as_counterexample
 from .other_seeds import random_outcome
@@ -22,6 +22,8 @@ _RETURNS = frozenset({ActionKind.LINK_UP, ActionKind.RESTART_NODE})
 _LACP_CONDITIONS = {
     BondCase.EARLY_LACP: "LACP reacts sooner",
     BondCase.LONG_SUSPENSION: "LACP suspends the bond for longer",
+    BondCase.EARLY_FIRST_MEMBER: "LACP removes the first silent member long before the others",
+    BondCase.EARLY_FURTHER_MEMBERS: "LACP removes a further silent member before the first",
 }
 _LACP_REASON = (
     "this expectation fails if {} ({}); Linux removes a silent member after 60 to 90 s, or after 2 to 3 s at "
@@ -77,6 +79,9 @@ def _failures(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tup
 
 def _describe_peer_failures(variations: Variations) -> Iterator[str]:
     """State what happens if the MLAG ports forward more. They can then form a loop, for example."""
+    # The queries can take a member that drops them, so that the switches behind it flood the data.
+    if any(isinstance(item, ExpectLoad) and item.share_at_most < 1 for item in variations.plan.expectations):
+        yield "a switch that misses the queries can flood multicast"
     try:
         for _, outcome in _predict_cases(variations, (BondCase.FIRST_PEER, BondCase.SECOND_PEER)):
             if failed := failed_expectations(outcome):

@@ -64,6 +64,30 @@ def test_suspended_bond_can_recover_at_any_time_within_an_interval(window, resul
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 
+@pytest.mark.slow
+def test_suspended_fast_bond_can_just_miss_an_lacpdu():
+    """The phase of the timeout puts an LACPDU between 78 s and 79 s, and the next one 30 s later."""
+    assert lacp_codes("fast", "n1", 78.9, (108.3, 115), "all") == {Code.RANDOM_OUTCOME}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("from_s", "is_withheld"), [(0, True), (102, False)])
+def test_removal_of_one_silent_member_can_move_a_stream_to_another(from_s, is_withheld):
+    """The stream uses the intact member while the bond has three members or one, but not with two."""
+    bond = {"mode": "802.3ad", "on": ["a"] * 3, "lacp_rate": "slow", "xmit_hash_policy": "layer3+4"}
+    network = {
+        "switches": {"a": {"profile": "unmanaged"}},
+        "nodes": {"n1": {"bond": bond}, "n2": {"on": "a"}},
+    }
+    feed = {"group": "239.1.1.1", "port": 5010, "senders": "n1", "receivers": "n2", "rate": "1/s"}
+    timeline = [
+        {"at": f"{9 + number}s", "silence": {"between": [f"n1.eno{number}", "a"]}} for number in (1, 2)
+    ]
+    expectation = {"by": "multicast", "from": f"{from_s}s", "result": "all"}
+    codes = withholding_codes(network, expectation, feed, timeline=timeline, duration="130s")
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
 RESTART = [{"at": "46.4s", "restart_node": "n1"}]
 OUTAGE = [{"at": "41.4s", "link_down": ["n1", "sw"]}, {"at": "46.4s", "link_up": ["n1", "sw"]}]
 
@@ -115,6 +139,23 @@ def mlag_network(first, second, *, vlans=(10, 20)):
 def test_expected_loss_must_hold_on_the_member_of_each_peer(network, size, result, is_withheld):
     codes = withholding_codes(network, {"result": result}, MESH | {"size": size})
     assert codes == ({Code.MLAG_PORT} if is_withheld else set())
+
+
+@pytest.mark.parametrize(("vlan", "codes"), [(20, {Code.MLAG_PORT}), (10, set())])
+def test_queries_and_data_can_take_the_members_of_different_peers(vlan, codes):
+    network = mlag_network({"vlan": vlan}, {})
+    network["switches"]["swb"]["ports"] |= {"e3": {"vlan": 10}, "e4": {"vlan": 10}}
+    uplink = {"bond0": {"members": ["e1", "e2"], "lacp": "active"}}
+    network["switches"]["br"] = {"profile": "linux-bridge", "ports": uplink}
+    network["links"] = [["br:e1", "swa:e1"], ["br:e2", "swb:e1"]]
+    network["routers"] = {"r1": {"on": "swb:e4"}}
+    network["nodes"] = {"n1": {"on": "swb:e2"}, "n2": {"on": "swb:e3"}, "guest": {"on": "br"}}
+    traffic = {"feed": {"group": "239.1.1.1", "senders": "n1", "receivers": "n2", "rate": "1/s"}}
+    expect = [{"load": "non-members", "stream": "feed", "from": "300s", "at_most": "0%"}]
+    variant, plan = planned(network=network, traffic=traffic, expect=expect, duration="400s")
+    outcome = reviewed_outcome(predict(plan), variant)
+    assert outcome.status is Status.PASSED
+    assert {item.code for item in outcome.counterexamples} == codes
 
 
 @pytest.mark.parametrize(("size", "result", "is_withheld"), [(1400, "none", True), (100, "all", False)])

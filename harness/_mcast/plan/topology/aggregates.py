@@ -396,7 +396,10 @@ class Aggregates:
         case = member.aggregate.case
         if case in _EARLY_CASES and member.aggregate.written.lacp_rate is LacpRate.SLOW:
             return at_s if case is BondCase.EARLY_LACP else at_s + SLOW_INTERVAL_S
-        return at_s + (slow_from_s - at_s) % SLOW_INTERVAL_S
+        wait_s = (slow_from_s - at_s) % SLOW_INTERVAL_S
+        # After a slightly later timeout, an LACPDU would have been sent just before the link recovered.
+        may_miss = wait_s + FAST_INTERVAL_S + _RETRY_S - _SHORT_RETRY_S >= SLOW_INTERVAL_S
+        return at_s + (SLOW_INTERVAL_S if may_miss and case is BondCase.LONG_SUSPENSION else wait_s)
 
     def _skip_updelay(self, aggregate: Aggregate, side: int, at_s: float) -> None:
         """Let the first member that waits for its updelay join early, if all active members are down."""
@@ -420,7 +423,7 @@ class Aggregates:
         if written.mode is BondMode.LACP and any(deaf):
             rate = aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)
             timeout_s, retry_s = LACP_TIMEOUTS_S[rate], _RETRY_S
-            if aggregate.case in _EARLY_CASES:
+            if self._times_out_early(member, side):
                 timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], _SHORT_RETRY_S
             if deaf[side]:
                 return timeout_s, f"no LACPDU received for {seconds(LACP_TIMEOUTS_S[rate])}"
@@ -429,6 +432,15 @@ class Aggregates:
         if written.arp_interval and side == 0 and deaf[side]:
             return ARP_DETECTION_INTERVALS * written.arp_interval, "the ARP monitor receives no frames"
         return None
+
+    def _times_out_early(self, member: AggregateMember, side: int) -> bool:
+        """Return whether a fault begins just before an LACPDU is due. Each member has its own phase."""
+        aggregate = member.aggregate
+        others = (cable for cable in aggregate.written.interfaces if cable != member.cable)
+        timers = (self._timers.get((aggregate.host, cable, side)) for cable in others)
+        is_first = all(timer is None or timer.carries for timer in timers)
+        own_case = BondCase.EARLY_FIRST_MEMBER if is_first else BondCase.EARLY_FURTHER_MEMBERS
+        return aggregate.case in {own_case, *_EARLY_CASES}
 
     def set_link(self, member: AggregateMember, *, up: bool) -> None:
         """Record that a member link has gone down or come up."""

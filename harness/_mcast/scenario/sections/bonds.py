@@ -50,6 +50,10 @@ class BondCase(Enum):
     """LACP times out as early as possible, and a suspended bond recovers as soon as possible."""
     LONG_SUSPENSION = auto()
     """LACP times out as early as possible, and a suspended bond recovers as late as possible."""
+    EARLY_FIRST_MEMBER = auto()
+    """The first silent member of a bond times out as early as possible, and further members as late."""
+    EARLY_FURTHER_MEMBERS = auto()
+    """The first silent member of a bond times out as late as possible, and further members as early."""
     LATE_MONITOR = auto()
     """After all links of a static bond were down, the link monitor of one end needs a whole interval."""
     FIRST_PEER = auto()
