@@ -158,13 +158,15 @@ def test_ring_is_unstable_only_until_it_has_recovered(since, subjects):
     assert races(verdict_of(one_switch(), CLUSTER, expectation, timeline)) == subjects
 
 
-@pytest.mark.parametrize(("group", "causes"), [("'ff15::1'", ["ipv6-multicast"]), ("239.1.1.1", [])])
-def test_firewall_can_block_neighbour_discovery_of_a_multicast_cluster(group, causes):
+@pytest.mark.parametrize(
+    ("group", "status"), [("'ff15::1'", Status.INCONCLUSIVE), ("239.1.1.1", Status.PASSED)]
+)
+def test_firewall_can_block_neighbour_discovery_of_a_multicast_cluster(group, status):
     network = one_switch(third="firewall: {ip6tables: [-P INPUT DROP, -A INPUT -p udp -j ACCEPT]}")
     verdict = verdict_of(
         network, f"ring: {{corosync: all, group: {group}}}", "cluster: ring, at: 9s, ring: whole"
     )
-    assert parameters_of_pass(verdict, AssumptionCode.PERMANENT_NEIGHBOURS, "cause") == causes
+    assert verdict.status is status
 
 
 @pytest.mark.parametrize(("size", "result"), [(1200, "all"), (1300, "none")])
