@@ -11,8 +11,6 @@ simulations and doubts must be equal, with these exceptions:
 - The doubts about the rollout itself, such as a file that no step installs, are not compared.
 - A rehearsal turns the doubts about the lines that its lab applies into assumptions. They are compared
   in their original form, and counted.
-- A rehearsal only lists a fault that OLD already has in a need of the end state, such as a subnet. Here,
-  check-change does the same.
 
 The table of checks also runs in a shuffled order, which must not change its findings. The exit code is 1 if
 any case has a difference.
@@ -36,7 +34,6 @@ from _mcast_site.api import changes, rehearsing
 from _mcast_site.changes.change_check import gate
 from _mcast_site.changes.change_check.cluster_needs import findings
 from _mcast_site.changes.change_check.line_diff import Downtime, Unverified
-from _mcast_site.changes.change_check.needs_check import NeedOptions
 from _mcast_site.changes.change_check.report import ChangeReport
 from _mcast_site.rollouts.rehearsal import end_state
 from multicast_harness import check_change, rehearse
@@ -105,7 +102,6 @@ def _check(old: Path, new: Path, rng: Random) -> tuple[ChangeReport, bool]:
     """Return the report of check-change, and whether another order of its checks has other findings."""
     with (
         patch.object(changes, "check_order", None),
-        patch.object(changes, "NeedOptions", partial(NeedOptions, lists_old_faults=True)),
         patch.object(gate, "run_checks", wraps=findings.run_checks) as run_checks,
     ):
         report = check_change(old, new, require_healthy=True, lab=False)

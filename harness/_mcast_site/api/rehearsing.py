@@ -98,7 +98,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         )
         raise ArgumentError("new", message)
     options = need_options(site_options, require_healthy=True)
-    options = replace(options, scope=CheckScope.STATES | CheckScope.INSTALLATION, lists_old_faults=True)
+    options = replace(options, scope=CheckScope.STATES | CheckScope.INSTALLATION)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     lines = read_steps(None if steps is None else Path(steps), as_strings(step))
     if new is None and not commands and not lines:

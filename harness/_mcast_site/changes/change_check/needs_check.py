@@ -85,7 +85,8 @@ class NeedOptions:
     """The user's additions to the needs, and the needs to leave out.
 
     With ``require_healthy``, the result also depends on the parts of the site that do not change.
-    ``lists_old_faults`` exempts the faults that OLD already has in the needs of the end state.
+    ``lists_old_faults`` exempts the faults that OLD already has in the needs of the end state. It is for the
+    listings of booted hosts, which also show the addresses and routes of their daemons.
     ``scope`` selects the checks. ``order_check`` searches for a safe order, and the rehearsal provides it.
     """
 
@@ -404,13 +405,6 @@ class NeedsCheck:
             if change.latest.name == MEMBERSHIPS and change.is_faulty and change.is_only_listed:
                 remedy = "allow the queries and reports in the firewall"
                 yield Unverified(file=self.source, reason=str(change), remedy=remedy)
-
-    def listed_faults(self) -> Iterator[Assumption]:
-        """Yield an assumption for each fault that remains, although the cluster must be healthy."""
-        for change in self.comparison.changes:
-            if self._requires_healthy and change.is_faulty and change.is_only_listed:
-                reason = f"{change}; this is assumed to be harmless, because OLD has the same fault"
-                yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=self.source, reason=reason)
 
     def tracking_assumptions(self) -> Iterator[Assumption]:
         """Yield an assumption for each UDP port that starts to depend on connection tracking."""

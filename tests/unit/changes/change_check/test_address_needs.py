@@ -207,6 +207,33 @@ def test_existing_fault_fails_if_the_cluster_must_be_healthy(is_repaired, ignore
     assert check(old, new, require_healthy=True, ignore_needs=ignored).status == status
 
 
+@pytest.mark.parametrize(
+    ("need", "added", "ignored", "status"),
+    [
+        (STORAGE_SUBNET, UNUSED, [], "failed"),
+        (STORAGE_SUBNET, UNUSED, [STORAGE_SUBNET], "passed"),
+        (STORAGE_SUBNET, STORAGE, [], "passed"),
+        (GATEWAY, UNUSED, [], "failed"),
+    ],
+)
+def test_rehearsal_fails_if_a_fix_leaves_an_existing_fault(need, added, ignored, status):
+    old = healthy_site()
+    if need == GATEWAY:
+        old.gateway_vlan = GUESTS
+    else:
+        old.ports["pve3", "eno1"].allowed.remove(STORAGE)
+    new = deepcopy(old)
+    new.ports["pve3", "eno1"].allowed.add(added)
+
+    report = check(old, new, require_healthy=True, ignore_needs=ignored)
+    result = rehearse("old", "new", lab=False, ignore_needs=ignored)
+
+    assert (report.status, result.end_state.status) == (status, status)
+    failed = [change.latest.name for change in result.end_state.failed_needs]
+    assert (need in failed) is (status == "failed")
+    assert (result.as_data()["status"] == "failed") is (status == "failed")
+
+
 @pytest.mark.parametrize(("other_vlan", "status"), [(MANAGEMENT, "passed"), (STORAGE, "failed")])
 def test_port_move_needs_no_option_unless_it_leaves_another_device_behind(other_vlan, status):
     old = healthy_site()

@@ -217,7 +217,6 @@ CHECKS = (
     _Check(_EVERY_STATE, lambda change: tunnel_findings(change.needs, *change.sites)),
     _Check(_EVERY_STATE, lambda change: renamed_nodes(change.needs, *change.sites)),
     _Check(_EVERY_STATE, lambda change: node_faults(change.needs)),
-    _Check(_EVERY_STATE, lambda change: change.needs.listed_faults()),
     _Check(_EVERY_STATE, lambda change: change.needs.tracking_assumptions()),
     _Check(_EVERY_STATE, _untested_paths),
     _Check(_END_STATE, lambda change: _outdated_copies(change.needs, *change.sites)),
