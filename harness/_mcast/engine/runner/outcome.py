@@ -189,9 +189,10 @@ def find_counterexamples(
     """Return the counterexamples that a plan does not accept.
 
     ``is_tested`` states that a reproduced symptom has tested the guesses of an import, which then do not
-    count.
+    count. An omitted firewall rule still counts, because it would remain after the fix.
     """
-    tested = {item for item in plan.assumptions if is_tested and item.parameter("withholds")}
+    guesses = (item for item in plan.assumptions if item.code is not AssumptionCode.FIREWALL_RULE)
+    tested = {item for item in guesses if is_tested and item.parameter("withholds")}
     return unaccepted(
         (item for item in assumptions if is_counterexample(item) and item not in tested), plan.accepted
     )
