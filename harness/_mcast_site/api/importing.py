@@ -9,6 +9,10 @@ from typing import Literal
 from _mcast.api.scenarios import FilePath, store_scenario
 from _mcast.errors import ArgumentError, ScenarioError
 from _mcast.scenario.loader import LoadedVariant, examine
+from _mcast.verdict.counterexamples import as_counterexample
+from ..changes.needs.cluster_versions import NoClusterError
+from ..changes.needs.filters.omitted_rules import omitted_rules
+from ..changes.needs.versions import resolve_versions
 from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
 from ..ingest.bundles import InputFileError
 from ..ingest.cluster_inputs.config_copies import choose_cluster
@@ -91,7 +95,7 @@ def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDra
     drafted, chosen = valid.draft, choose_cluster(site.files)
     if chosen is not None and chosen.cluster is not None:
         omitted = omitted_links(drafted, chosen.cluster, chosen.member.name)
-        drafted = replace(drafted, assumptions=(*drafted.assumptions, *omitted))
+        drafted = _with_omitted_rules(replace(drafted, assumptions=(*drafted.assumptions, *omitted)), site)
     valid = replace(valid, draft=mark_withheld_verdicts(drafted, site.devices))
     existing = _load_existing(before, folder)
     if existing is None:
@@ -105,6 +109,21 @@ def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDra
     names = named_switches(site.switches).keys() - site.measured.keys()
     kept = [option for option in measured_profiles(existing) if split_option(option)[0] in names]
     return with_profiles(valid, assign_profiles(kept, site.switches) | dict(site.measured), folder)
+
+
+def _with_omitted_rules(draft: Draft, site: Site) -> Draft:
+    """Withhold the pass for each omitted firewall rule that may affect the cluster."""
+    if not (draft.cluster and site.evidence.rules):
+        return draft
+    try:
+        state = resolve_versions([site, site]).states[0]
+    except NoClusterError:
+        return draft
+    rules = {
+        (rule.code, rule.file, rule.line): as_counterexample(rule) for rule in omitted_rules(site, state)
+    }
+    others = (item for item in draft.assumptions if (item.code, item.file, item.line) not in rules)
+    return replace(draft, assumptions=(*others, *rules.values()))
 
 
 def _load_existing(text: str, folder: Path | None) -> LoadedVariant | None:

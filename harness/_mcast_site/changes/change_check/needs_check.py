@@ -236,7 +236,7 @@ class NeedsCheck:
 
     def __init__(self, cablings: Cablings, source: str, options: NeedOptions) -> None:
         self.cablings, self._versions, self.source = cablings, cablings.versions, source
-        self._order_check, self._requires_healthy = options.order_check, options.require_healthy
+        self._order_check, self.requires_healthy = options.order_check, options.require_healthy
         self._counts_old_faults = options.require_healthy and not options.lists_old_faults
         listed = with_listed_interfaces(self._versions.states, cablings.old_site)
         self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
@@ -313,7 +313,7 @@ class NeedsCheck:
         return replace(change, after=replace(after, is_guess=True), missing_input=missing)
 
     def _is_failure(self, change: NeedChange) -> bool:
-        return change.is_faulty and not change.is_only_listed and (change.is_worse or self._requires_healthy)
+        return change.is_faulty and not change.is_only_listed and (change.is_worse or self.requires_healthy)
 
     @cached_property
     def _cabling_doubt(self) -> CablingDoubt | None:

@@ -11,6 +11,7 @@ from _mcast_site.changes.needs.end_state.host_behaviour import reload_assumption
 from _mcast_site.changes.needs.end_state.limits import limit_assumptions
 from _mcast_site.changes.needs.end_state.results import gateway_need, subnet_routes
 from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.filters.omitted_rules import link_layer_rules
 from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
 from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
 from _mcast_site.ingest.load import Site
@@ -186,6 +187,17 @@ def _with_gateway_code(finding: ReplacedGateway, needs: NeedsCheck) -> Finding:
     return finding
 
 
+def _link_layer_doubts(needs: NeedsCheck, new: Site) -> Iterator[Unverified]:
+    """Yield the unevaluated rules that only NEW may match, or all that it may match if it must be healthy."""
+    traced = [table for files in needs.new.firewalls.values() if files for table in files.tables]
+    tested = [] if needs.requires_healthy else list(link_layer_rules(new, needs.old, traced))
+    for rule in link_layer_rules(new, needs.new, traced):
+        if rule not in tested:
+            yield Unverified(
+                file=rule.file, line=rule.line, text=rule.text, reason=rule.reason, needs_input=True
+            )
+
+
 _EVERY_STATE, _END_STATE, _ORDER = CheckScope.EVERY_STATE, CheckScope.END_STATE, CheckScope.ORDER
 CHECKS = (
     _Check(_EVERY_STATE, _deliberate_changes),
@@ -219,6 +231,7 @@ CHECKS = (
     _Check(_EVERY_STATE, lambda change: node_faults(change.needs)),
     _Check(_EVERY_STATE, lambda change: change.needs.tracking_assumptions()),
     _Check(_EVERY_STATE, _untested_paths),
+    _Check(_END_STATE, lambda change: _link_layer_doubts(change.needs, change.sites[1])),
     _Check(_END_STATE, lambda change: _outdated_copies(change.needs, *change.sites)),
     _Check(_END_STATE, lambda change: lost_tolerance(change.needs)),
     _Check(_END_STATE, lambda change: closed_cluster_ports(change.needs)),

@@ -17,8 +17,8 @@ from _mcast.net.protocols.firewall.rules import LOCAL_HOOKS, FirewallRule, RuleA
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.secrets import redact
 from _mcast_site.facts.firewall import FRONT_ENDS
-from _mcast_site.ingest.outputs.firewall.guest_chains import guest_chain_lines
-from _mcast_site.model.firewall import IP_TOOLS, Table, may_drop
+from _mcast_site.ingest.outputs.firewall.guest_chains import GUEST_MATCH, guest_chain_lines
+from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table, may_drop, parse_rule_lines, reaching_hooks
 from _mcast_site.model.names import source_device
 from ..evidence import HostRules
 from ..model import DraftNode
@@ -160,6 +160,32 @@ def unusable_table(table: Table) -> list[Assumption] | None:
     return None
 
 
+def link_layer_doubts(
+    rules: Sequence[HostRules], evaluated: Sequence[Table], protocols: set[int], ports: set[int]
+) -> Iterator[Assumption]:
+    """Yield the assumptions about the link-layer rules that may match some packets of the host itself."""
+    for table in (table for output in rules for table in listing_of(output).tables):
+        if table.key[0] not in _LINK_LAYER or table in evaluated:
+            continue
+        lines = parse_rule_lines(table.tool, [rule.text for rule in table.rules])
+        of_host = [line for line in lines if not GUEST_MATCH.search(line.text)]
+        harmless = set()
+        for line in lines:
+            may_match = line in of_host and any(_may_match(rule, protocols, ports) for rule in line.parsed)
+            # A chain without a known caller may be the target of a named verdict map.
+            is_bypassed = reaching_hooks(line, lines) and reaching_hooks(line, of_host) <= {"forward"}
+            if is_bypassed or not may_match:
+                harmless.add(table.rules[line.line - 1].line)
+        yield from (doubt for doubt in unusable_table(table) or () if doubt.line not in harmless)
+
+
+def _may_match(rule: FirewallRule, protocols: set[int], ports: set[int]) -> bool:
+    has_port = all(
+        rule.can_match(port, ports) for port in (Field.DESTINATION_PORT, Field.DESTINATION_PORT_BYTES)
+    )
+    return has_port and rule.can_match(Field.PROTOCOL, protocols)
+
+
 def _distinct(found: Sequence[Table], result: _Result) -> list[Table]:
     """Remove duplicates from a node's firewall tables, keeping the last version of each table.
 
@@ -259,10 +285,19 @@ def _ipsets(rule: FirewallRule) -> list[str]:
     return [name for option, name in pairwise(tokens) if option == "--match-set"]
 
 
-def _loadable_text(table: Table) -> str:
+def _loadable_rules(table: Table) -> list[ListedRule]:
     """Return a table without the ipset rules for TCP or ICMP. A lab lacks the sets and would reject them."""
     idle = set(table.find(lambda rule: _ipsets(rule) and not _is_sent(rule)))
-    return "\n".join(rule.text for index, rule in enumerate(table.rules) if index not in idle)
+    return [rule for index, rule in enumerate(table.rules) if index not in idle]
+
+
+def _loadable_text(table: Table) -> str:
+    return "\n".join(rule.text for rule in _loadable_rules(table))
+
+
+def imported_lines(table: Table) -> set[tuple[str, int]]:
+    """Return the file and the line of each rule that a scenario takes from a table."""
+    return {(table.source, rule.line) for rule in _loadable_rules(table)} if _can_drop(table) else set()
 
 
 def with_interface(node: DraftNode, interface: str, nic: str) -> DraftNode:

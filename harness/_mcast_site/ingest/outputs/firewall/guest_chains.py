@@ -1,12 +1,14 @@
-"""Finds the rules in proxmox-firewall's bridge table that cannot apply to the host's own traffic.
+"""Finds the link-layer rules that cannot apply to the host's own traffic.
 
-The table exists whenever that firewall is enabled. Its base chains select the chains of a guest through
-verdict maps whose keys are the guest's interfaces.
+The bridge table of proxmox-firewall exists whenever that firewall is enabled. Its base chains select the
+chains of a guest through verdict maps whose keys are the guest's interfaces.
 """
 
 import re
 from collections.abc import Sequence
 
+GUEST_MATCH = re.compile(r'(?<!! )(?<!\S)(?:-[io]|[io]ifname) "?(?:tap|veth|vnet|fw(?:br|pr|ln))[\d+*]')
+"""Matches a condition of ebtables or nft that limits a rule to the interface of a guest."""
 _TABLE = "table bridge proxmox-firewall-guests "
 _OBJECT = re.compile(r"\s*(?:chain|map|set) (\S+) \{")
 _GUEST_ELEMENT = re.compile(r'"(?:tap|veth)\d+i\d+" : (?:jump|goto) [\w/-]+')
