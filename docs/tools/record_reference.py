@@ -11,7 +11,7 @@ from _mcast.net.protocols.causes import TableChangeCause
 from _mcast.plan.types.fencing import ResetCause
 from _mcast.plan.types.live_ports import PortStatus
 from _mcast_site.facts.experiments import ResetSetting
-from _mcast_site.facts.observation import DescribedFact
+from _mcast_site.facts.observation import Fact
 from .generated import as_markdown, attribute_docstrings, table
 
 JSON_TYPES: dict[Any, str] = {
@@ -54,7 +54,7 @@ def section(kind: str, record: type) -> str:
 
 def fact_table() -> str:
     """Return the types of facts, each with the first sentence of its docstring."""
-    classes = [*DescribedFact.__subclasses__(), ResetSetting]  # Commands import this type only on demand.
+    classes = [*Fact.__subclasses__(), ResetSetting]  # Commands import this type only on demand.
     classes += [subclass for base in classes for subclass in base.__subclasses__()]
     summaries = {}
     for fact in classes:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
-from .observation import DescribedFact
+from .observation import Fact
 
 
 class Totem(Enum):
@@ -44,7 +44,7 @@ _TOTEM_DESCRIPTIONS = {
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TotemLogged(DescribedFact):
+class TotemLogged(Fact):
     """A corosync log message and the number of times it occurred."""
 
     subject: ClassVar[str] = "corosync events"
@@ -59,7 +59,7 @@ class TotemLogged(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TotemSettings(DescribedFact):
+class TotemSettings(Fact):
     """The multicast-related settings of a cluster. Empty or None means that a setting is not specified.
 
     ``addresses`` lists the node and network addresses in the configuration, and ``nodes`` the node names.
@@ -92,7 +92,7 @@ class TotemSettings(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ClusterSeen(DescribedFact):
+class ClusterSeen(Fact):
     """A node's view of its cluster: the nodes that are present (``members``) and absent (``missing``).
 
     ``count`` is the number of nodes present, even if their names are not listed. ``local`` is this node's
@@ -158,7 +158,7 @@ class ClusterSeen(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ClusterLink(DescribedFact):
+class ClusterLink(Fact):
     """The status of a corosync ring or link, as one node reports it.
 
     ``address`` is the node's address on the link, and ``lost`` lists the IDs of the nodes that are

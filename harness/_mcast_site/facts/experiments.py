@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from .observation import DescribedFact
+from .observation import Fact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ResetSetting(DescribedFact):
+class ResetSetting(Fact):
     """A rule or setting whose reset heals a replica. ``quote`` shows it in the syntax of its tool."""
 
     text: str

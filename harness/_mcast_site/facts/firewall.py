@@ -8,7 +8,7 @@ from typing import ClassVar
 
 from ..model.firewall import ListedRule, Listing
 from .canonical import parse_ip_address
-from .observation import DescribedFact
+from .observation import Fact
 
 FRONT_ENDS = ("firewalld", "ufw")
 DISCOVERY_PORTS = {427: "SLP", 1900: "SSDP", 3702: "WS-Discovery", 5353: "mDNS", 5355: "LLMNR"}
@@ -29,7 +29,7 @@ class FirewallZone:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class FirewallRules(DescribedFact):
+class FirewallRules(Fact):
     """A host's ruleset. ``tool`` is iptables, ip6tables, nft or one of ``FRONT_ENDS``."""
 
     subject: ClassVar[str] = "host firewall rules for the traffic in use"
@@ -54,7 +54,7 @@ class FirewallRules(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AddressSet(DescribedFact):
+class AddressSet(Fact):
     """An IP set that firewall rules can refer to."""
 
     name: str
@@ -66,7 +66,7 @@ class AddressSet(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class DropLogged(DescribedFact):
+class DropLogged(Fact):
     """Packets that a host's firewall logged as dropped. ``port`` is the destination port, if there is one."""
 
     subject: ClassVar[str] = "firewall log entries for the traffic in use"
@@ -91,7 +91,7 @@ class DropLogged(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ReplyDropLogged(DescribedFact):
+class ReplyDropLogged(Fact):
     """Unicast datagrams from one of the ``DISCOVERY_PORTS`` that a host's firewall logged as dropped."""
 
     source: str

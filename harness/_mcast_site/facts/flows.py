@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from ..model.flows import Flow
-from .observation import DescribedFact
+from .observation import Fact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class FlowSpecified(DescribedFact):
+class FlowSpecified(Fact):
     """A flow that the user specified."""
 
     flow: Flow
@@ -21,7 +21,7 @@ class FlowSpecified(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class EmptyCapture(DescribedFact):
+class EmptyCapture(Fact):
     """A capture without packets. ``selectors`` holds the addresses and ports in the capture's filter."""
 
     is_always_abnormal: ClassVar[bool] = True
@@ -35,7 +35,7 @@ class EmptyCapture(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class MembershipList(DescribedFact):
+class MembershipList(Fact):
     """A listing of a host's memberships as (group, interface) pairs, including the link-local groups."""
 
     entries: tuple[tuple[str, str], ...] = field(repr=False)
@@ -46,7 +46,7 @@ class MembershipList(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class MulticastRoute(DescribedFact):
+class MulticastRoute(Fact):
     """An entry of the kernel's multicast forwarding cache.
 
     ``source`` is empty if the entry applies to any source or the address is masked. ``incoming`` is empty if

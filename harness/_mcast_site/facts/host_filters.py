@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar
 
-from .observation import DescribedFact
+from .observation import Fact
 from .snooping import Family
 
 
@@ -55,7 +55,7 @@ class Origin:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HostFilter(DescribedFact):
+class HostFilter(Fact):
     """The fact that a host's firewall drops a kind of traffic.
 
     ``words`` quotes the responsible rule or policy. If ``origins`` is empty, packets are dropped regardless

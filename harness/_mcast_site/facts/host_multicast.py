@@ -8,11 +8,11 @@ from typing import ClassVar
 
 from _mcast.text import count
 from ..model.flows import Flow
-from .observation import DescribedFact
+from .observation import Fact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class InterfaceMtu(DescribedFact):
+class InterfaceMtu(Fact):
     """An interface's MTU in bytes and, if it is a bridge port, the name of the bridge."""
 
     open_subject: ClassVar[str] = "whether the MTU is the same along the whole path"
@@ -28,7 +28,7 @@ class InterfaceMtu(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HostAddress(DescribedFact):
+class HostAddress(Fact):
     """An address of a host, with its prefix length (``10.0.0.1/24``) and interface if they are known.
 
     ``tool`` is "ip" or "ifconfig" if the address comes from a listing of the assigned addresses.
@@ -46,7 +46,7 @@ class HostAddress(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupFlooded(DescribedFact):
+class GroupFlooded(Fact):
     """An observation that a host received datagrams for a multicast group that it has not joined."""
 
     subject: ClassVar[str] = "flooding"
@@ -63,7 +63,7 @@ class GroupFlooded(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupCaptured(DescribedFact):
+class GroupCaptured(Fact):
     """A capture contained datagrams from ``source`` to a group. Unspecified values are None or empty."""
 
     open_subject: ClassVar[str] = "loss within the captured streams"
@@ -92,7 +92,7 @@ class GroupArrived(GroupCaptured):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupJoined(DescribedFact):
+class GroupJoined(Fact):
     """A host is a member of a group on an interface."""
 
     open_subject: ClassVar[str] = "whether the switches have learned the joined groups"
@@ -106,7 +106,7 @@ class GroupJoined(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class JoinRefused(DescribedFact):
+class JoinRefused(Fact):
     """An observation that a host's kernel rejected a program's attempts to join a multicast group.
 
     ``times`` is the number of rejected attempts. ``group`` is empty if the input does not specify the group.
@@ -126,7 +126,7 @@ class JoinRefused(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupReported(DescribedFact):
+class GroupReported(Fact):
     """A capture contained a membership report for a group from the host ``source``."""
 
     open_subject: ClassVar[str] = "whether the switches have learned the joined groups"
@@ -142,7 +142,7 @@ class GroupReported(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class KernelSetting(DescribedFact):
+class KernelSetting(Fact):
     """A kernel setting of a host that affects multicast. ``interface`` may be ``all`` or empty."""
 
     open_subject: ClassVar[str] = "whether the kernel settings suit this network"
@@ -157,7 +157,7 @@ class KernelSetting(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ReversePathDrops(DescribedFact):
+class ReversePathDrops(Fact):
     """The number of packets that a host's reverse path filter has dropped since boot.
 
     Unless ``is_cumulative``, the count may start at the last run of nstat.
@@ -179,7 +179,7 @@ class ReversePathDrops(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TunnelGroup(DescribedFact):
+class TunnelGroup(Fact):
     """The fact that a VXLAN interface uses a multicast group in the underlay network for flooded traffic."""
 
     open_subject: ClassVar[str] = "whether the underlay forwards the VXLAN group"

@@ -11,7 +11,7 @@ from enum import Enum, auto
 from typing import ClassVar
 
 from ..model.hosts import HostInterface
-from .observation import DescribedFact
+from .observation import Fact
 
 CAPACITY_SETTINGS = ("rmem_default", "rmem_max", "nf_conntrack_count", "nf_conntrack_max")
 """The kernel settings that show whether a buffer or table can be too small."""
@@ -26,7 +26,7 @@ def _listed(pairs: tuple[tuple[str, int], ...]) -> str:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Interface(HostInterface, DescribedFact):
+class Interface(HostInterface, Fact):
     """The state of a network interface.
 
     ``duplicates`` lists the addresses for which duplicate address detection failed.
@@ -52,7 +52,7 @@ class Interface(HostInterface, DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ConfiguredInterface(DescribedFact):
+class ConfiguredInterface(Fact):
     """An interface that the configuration files of a host bring up at boot.
 
     ``members`` are the ports of a bridge or the members of a bond. ``port_vlans`` are the VLANs of the
@@ -89,7 +89,7 @@ class ErrorKind(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class InterfaceCounters(DescribedFact):
+class InterfaceCounters(Fact):
     """An interface's received and sent packet counts, and its non-zero error counters.
 
     ``errors`` counts corrupted frames and frames missed because the adapter's buffers were full. ``discards``
@@ -128,7 +128,7 @@ class InterfaceCounters(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LinkMode(DescribedFact):
+class LinkMode(Fact):
     """The negotiated speed and duplex mode of an adapter, and whether it detects a link.
 
     ``advertised_mbit`` and ``partner_mbit`` are the highest speeds that the two ends advertise.
@@ -152,7 +152,7 @@ class LinkMode(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class BridgePort(DescribedFact):
+class BridgePort(Fact):
     """The spanning tree state of a port of a Linux bridge, and the settings that restrict its forwarding."""
 
     subject: ClassVar[str] = _INTERFACES
@@ -176,7 +176,7 @@ class BridgePort(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class BridgeVlans(DescribedFact):
+class BridgeVlans(Fact):
     """The VLANs of a bridge port, or of the bridge itself, as (first, last) ranges."""
 
     subject: ClassVar[str] = _INTERFACES
@@ -223,7 +223,7 @@ UNKNOWN_BOND_MODE = "an unknown mode"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Bond(DescribedFact):
+class Bond(Fact):
     """The mode and the member links of a bond. ``aggregator`` is the ID of the active LACP aggregator."""
 
     subject: ClassVar[str] = _INTERFACES
@@ -255,7 +255,7 @@ class Route:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RouteTable(DescribedFact):
+class RouteTable(Fact):
     """A listing of routes, without local and broadcast routes.
 
     ``version`` is the IP version whose main table is listed in full, or None if the listing may be an
@@ -274,7 +274,7 @@ class RouteTable(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RouteLookup(DescribedFact):
+class RouteLookup(Fact):
     """The route that ``ip route get`` printed for an address. ``is_local`` means that the host owns it."""
 
     subject: ClassVar[str] = "routes through overlay interfaces"
@@ -291,7 +291,7 @@ class RouteLookup(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RoutingRule(DescribedFact):
+class RoutingRule(Fact):
     """A policy routing rule other than the kernel's three default rules.
 
     ``action`` is lookup or a rejection such as prohibit. ``is_conditional`` means that the rule has selectors
@@ -314,7 +314,7 @@ class RoutingRule(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Neighbour(DescribedFact):
+class Neighbour(Fact):
     """An entry of the ARP or IPv6 neighbour table. ``state`` is that of ``ip neigh``, such as REACHABLE."""
 
     subject: ClassVar[str] = _ROUTES
@@ -330,7 +330,7 @@ class Neighbour(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Queue(DescribedFact):
+class Queue(Fact):
     """A root or ingress queueing discipline, its counters, and the loss and delay that netem adds."""
 
     subject: ClassVar[str] = _COUNTERS
@@ -351,7 +351,7 @@ class Queue(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class UdpCounters(DescribedFact):
+class UdpCounters(Fact):
     """The number of UDP datagrams delivered since boot, and the number lost to receive buffer overflows.
 
     ``version`` is the IP version. Unless ``is_cumulative``, the counts may start at the last run of nstat.
@@ -373,7 +373,7 @@ class UdpCounters(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class BacklogCounters(DescribedFact):
+class BacklogCounters(Fact):
     """The number of packets processed by all CPUs since boot, and the number lost to a full backlog queue."""
 
     subject: ClassVar[str] = _COUNTERS
@@ -387,7 +387,7 @@ class BacklogCounters(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class UdpSocket(DescribedFact):
+class UdpSocket(Fact):
     """A UDP socket, with its drop counter. The receive buffer size and the queue lengths are in bytes."""
 
     address: str
@@ -405,7 +405,7 @@ class UdpSocket(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GroupUnroutable(DescribedFact):
+class GroupUnroutable(Fact):
     """A program could not join a group or send to it, because the kernel found no interface for the group."""
 
     subject: ClassVar[str] = "failed joins"
@@ -424,7 +424,7 @@ class GroupUnroutable(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class CorosyncSettings(DescribedFact):
+class CorosyncSettings(Fact):
     """The totem, quorum and node list settings of corosync.conf, or of the daemon if ``is_running``.
 
     The keys are those of cmap, except that nodes are identified by ID: ``node.2.ring0_addr``.
@@ -445,7 +445,7 @@ class CorosyncSettings(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class KeyFingerprint(DescribedFact):
+class KeyFingerprint(Fact):
     """A truncated digest of corosync's authkey, used to check whether two nodes have the same key."""
 
     subject: ClassVar[str] = CorosyncSettings.subject
@@ -458,7 +458,7 @@ class KeyFingerprint(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class KnetLink(DescribedFact):
+class KnetLink(Fact):
     """The state and statistics of a kronosnet link to the node with the ID ``peer``.
 
     ``mtu`` is the discovered payload size. The latencies are round-trip times. ``send_errors`` counts the
@@ -498,7 +498,7 @@ class KnetLink(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TotemCounters(DescribedFact):
+class TotemCounters(Fact):
     """The statistics of corosync's Totem ring since the daemon started.
 
     ``events`` holds the non-zero counts of lost tokens and consensus timeouts. ``alarms`` holds the non-zero
@@ -521,7 +521,7 @@ class TotemCounters(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QuorumDevice(DescribedFact):
+class QuorumDevice(Fact):
     """A node's view of its quorum device.
 
     ``is_running`` refers to the corosync-qdevice daemon, and ``is_connected`` to its connection to
@@ -551,7 +551,7 @@ class QuorumDevice(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class CorosyncUnreachable(DescribedFact):
+class CorosyncUnreachable(Fact):
     """A corosync tool could not connect to the daemon.
 
     ``is_denied`` is True if the user lacked permission, and None if the message does not give the reason.
@@ -572,7 +572,7 @@ class CorosyncUnreachable(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ServiceState(DescribedFact):
+class ServiceState(Fact):
     """The state of a cluster service's systemd unit, such as active or failed, and its failure result.
 
     ``unit`` is empty if a truncated output omits the unit name.

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from .hosts import Interface
-from .observation import DescribedFact
+from .observation import Fact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AdapterNamed(DescribedFact):
+class AdapterNamed(Fact):
     """The kernel's message that it has renamed an adapter. ``bus`` is the adapter's PCI address."""
 
     subject: ClassVar[str] = Interface.subject
@@ -25,7 +25,7 @@ class AdapterNamed(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LearnedAddress(DescribedFact):
+class LearnedAddress(Fact):
     """A MAC address that a Linux bridge has learned on one of its ports."""
 
     subject: ClassVar[str] = Interface.subject
@@ -39,7 +39,7 @@ class LearnedAddress(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SwitchMacEntry(DescribedFact):
+class SwitchMacEntry(Fact):
     """A dynamic entry in the MAC address table of a switch."""
 
     mac: str

@@ -8,7 +8,7 @@ from typing import ClassVar
 
 from .cluster import Totem, TotemLogged
 from .event_kinds import EventKind, LineOrder
-from .observation import DescribedFact
+from .observation import Fact
 from .procedures import ProcedureStep
 from .text import name_node, name_nodes
 
@@ -26,7 +26,7 @@ _TOTEM = {
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LogEvent(DescribedFact):
+class LogEvent(Fact):
     """An event that the node ``where`` logged at the input line ``at``.
 
     ``time_s`` is in seconds since 1970, or None if the line has no date. An event can represent ``count``
@@ -60,7 +60,7 @@ class LogEvent(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NodeLog(DescribedFact):
+class NodeLog(Fact):
     """The events that one input contains for the node ``where``, in chronological order.
 
     The lines cover the period from ``first_s`` to ``last_s``. ``collected_s`` is the time at which the log
@@ -96,7 +96,7 @@ class NodeLog(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SuspendedCorosync(DescribedFact):
+class SuspendedCorosync(Fact):
     """A corosync process that exists but cannot run. ``how`` is one of the constants of this class."""
 
     subject: ClassVar[str] = "whether corosync is running"
@@ -117,7 +117,7 @@ class SuspendedCorosync(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class VrrpMasters(DescribedFact):
+class VrrpMasters(Fact):
     """A capture in which several routers advertise themselves as the master of one virtual router.
 
     ``senders`` holds the address and the priority of each router, highest priority first.
@@ -141,7 +141,7 @@ class VrrpMasters(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class VrrpSoleSender(DescribedFact):
+class VrrpSoleSender(Fact):
     """An unfiltered capture in which all advertisements for a virtual router come from one address."""
 
     vrid: int

@@ -24,7 +24,7 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class DescribedFact:
+class Fact:
     """A fact about the host or switch ``where``, parsed from the input line ``at``.
 
     Each type of fact describes and classifies itself, so that no registry has to list it. The class does
@@ -55,6 +55,3 @@ class DescribedFact:
     def is_symptom(self) -> bool:
         """Whether the fact shows that the cluster's traffic was affected."""
         return False
-
-
-Fact = DescribedFact

@@ -7,7 +7,7 @@ from enum import Enum
 from typing import ClassVar
 
 from .names import join_names
-from .observation import DescribedFact
+from .observation import Fact
 
 PACEMAKER_DAEMONS = (
     "pacemakerd",
@@ -50,7 +50,7 @@ _CLAUSES = {
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PacemakerProblem(DescribedFact):
+class PacemakerProblem(Fact):
     """An abnormal state in Pacemaker's status. ``resource`` is empty if the state concerns the cluster.
 
     A failed ``action`` has a ``node``. Its ``reason`` is empty if Pacemaker reports only a generic error.
@@ -81,7 +81,7 @@ class PacemakerProblem(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PacemakerView(DescribedFact):
+class PacemakerView(Fact):
     """The parts of Pacemaker's status on which all nodes must agree.
 
     ``controller`` is the DC. ``locations`` holds the nodes of each resource that is not a clone, and of the

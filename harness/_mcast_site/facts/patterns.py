@@ -11,7 +11,7 @@ from enum import Enum
 from typing import ClassVar, assert_never
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from .observation import DescribedFact
+from .observation import Fact
 
 NEGLIGIBLE_LOSS = 0.01
 """The fraction of loss that is considered negligible. The Proxmox VE multicast test accepts less than 1%."""
@@ -79,7 +79,7 @@ class LossPattern:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ProbeFigures(DescribedFact):
+class ProbeFigures(Fact):
     """The statistics of the unicast, multicast or broadcast probe replies that one node (``where``) received
     from one peer.
 

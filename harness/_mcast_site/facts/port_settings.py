@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar
 
-from .observation import DescribedFact
+from .observation import Fact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TrunkLacks(DescribedFact):
+class TrunkLacks(Fact):
     """The fact that a trunk port does not carry some VLANs in which the switch has hosts.
 
     ``vlans`` lists the missing VLANs, and ``to`` is the port's description.
@@ -50,7 +50,7 @@ class DescribedPort:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class DescribedPorts(DescribedFact):
+class DescribedPorts(Fact):
     """The ports of a switch that have descriptions, which may identify the connected devices."""
 
     subject: ClassVar[str] = "native VLANs and LAG modes of described links"
@@ -78,7 +78,7 @@ class PortRestriction(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PortProblem(DescribedFact):
+class PortProblem(Fact):
     """A switch setting that blocks traffic on a port or in a VLAN.
 
     ``detail`` describes the setting, and is worded to follow the port name in a message. ``groups`` lists the

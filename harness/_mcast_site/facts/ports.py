@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
 from ..model.devices import Device, Port
-from .observation import DescribedFact, Fact, Place
+from .observation import Fact, Place
 from .port_settings import DescribedPort, DescribedPorts
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PortTable(DescribedFact):
+class PortTable(Fact):
     """The parsed configuration of a switch.
 
     ``ports`` contains the configured ports and LAGs that are not marked as unused, with the platform's
@@ -80,7 +80,7 @@ def _as_port(described: DescribedPort) -> Port:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ActiveLag(DescribedFact):
+class ActiveLag(Fact):
     """A LAG that a switch reports as up, and its bundled members. A ``PortProblem`` lists failed members."""
 
     subject: ClassVar[str] = "the state of port channels"

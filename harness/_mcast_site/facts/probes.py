@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from .observation import DescribedFact
+from .observation import Fact
 from .patterns import NEGLIGIBLE_LOSS
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PeerSilent(DescribedFact):
+class PeerSilent(Fact):
     """An observation that a peer never responded to the probes of the node ``where``.
 
     ``refused`` means that no program listens on the peer's probe port.
@@ -30,7 +30,7 @@ class PeerSilent(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NothingHeard(DescribedFact):
+class NothingHeard(Fact):
     """The fact that a group listener (mcfirst) received no datagrams for ``lasted_s`` seconds.
 
     ``lasted_s`` is None if the duration is unknown.
@@ -48,7 +48,7 @@ class NothingHeard(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Pinged(DescribedFact):
+class Pinged(Fact):
     """The result of sending echo requests in packets of ``size`` bytes.
 
     ``mean_s`` is the mean round-trip time. ``extras`` holds the counts of duplicate and corrupted replies.

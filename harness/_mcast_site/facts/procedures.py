@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from math import inf
 
-from .observation import DescribedFact
+from .observation import Fact
 from .text import format_duration
 
 COROSYNC_GROUP = "corosync"
@@ -49,7 +49,7 @@ class Procedure(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ProcedureStep(DescribedFact):
+class ProcedureStep(Fact):
     """A log line that starts or completes a procedure. ``target`` distinguishes concurrent procedures.
 
     A line that lists the node IDs of ``members`` has the name of their group as its target. Only a comparison

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
-from .observation import DescribedFact
+from .observation import Fact
 
 
 class Family(Enum):
@@ -18,7 +18,7 @@ class Family(Enum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QuerierSeen(DescribedFact):
+class QuerierSeen(Fact):
     """The fact that a querier is present.
 
     ``own`` means that the querier is the device ``where`` itself. ``port`` is the port on which the queries
@@ -68,7 +68,7 @@ class QuerierSeen(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NoQuerier(DescribedFact):
+class NoQuerier(Fact):
     """An observation that no querier is present.
 
     Either a switch knows of no querier, or no query was received for ``heard_for_s`` seconds. ``configured``
@@ -90,7 +90,7 @@ class NoQuerier(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Snooping(DescribedFact):
+class Snooping(Fact):
     """A switch's snooping state and settings. None means that a value is unknown.
 
     ``querier`` means that the switch's own querier is enabled. That querier sends from ``querier_address``,
@@ -159,7 +159,7 @@ class Snooping(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class FailedQuerierHook(DescribedFact):
+class FailedQuerierHook(Fact):
     """A hook in the stanza of ``interface`` that fails to enable a querier. ``reason`` is a clause."""
 
     interface: str
@@ -171,7 +171,7 @@ class FailedQuerierHook(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Members(DescribedFact):
+class Members(Fact):
     """The fact that a group has members on the listed switch ports.
 
     If ``source`` is set, the members receive traffic only from that source.
@@ -192,7 +192,7 @@ class Members(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RouterPorts(DescribedFact):
+class RouterPorts(Fact):
     """The ports on which a switch has detected a router or querier. The list may be empty."""
 
     subject: ClassVar[str] = "router ports"
@@ -208,7 +208,7 @@ class RouterPorts(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TaggedBridge(DescribedFact):
+class TaggedBridge(Fact):
     """A snooping Linux bridge that carries tagged VLANs but shares one querier state between them.
 
     ``vlans`` lists the tagged VLANs. ``own`` lists the tagged VLANs in which the host has an IP address on a
@@ -227,7 +227,7 @@ class TaggedBridge(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TableOverflow(DescribedFact):
+class TableOverflow(Fact):
     """A switch's group table overflowed. A Linux bridge then disables snooping."""
 
     subject: ClassVar[str] = "group table overflows"

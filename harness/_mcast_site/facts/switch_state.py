@@ -10,7 +10,7 @@ from enum import Enum
 from typing import ClassVar
 
 from .disable_reasons import DISABLE_REASONS
-from .observation import DescribedFact
+from .observation import Fact
 
 
 class PortState(Enum):
@@ -61,7 +61,7 @@ class SwitchTime:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SwitchEvent(DescribedFact):
+class SwitchEvent(Fact):
     """A message in the log of the switch ``where``. ``time`` is None unless it is exact to the second.
 
     ``tag`` is the identifier of the message, such as LINK-3-UPDOWN. ``state`` is the new state of ``port``.
@@ -87,7 +87,7 @@ class SwitchEvent(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SwitchLog(DescribedFact):
+class SwitchLog(Fact):
     """The events in the log of the switch ``where``, in the order of their lines."""
 
     subject: ClassVar[str] = "restarts and port changes in the logs of switches"
@@ -100,7 +100,7 @@ class SwitchLog(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PortStatus(DescribedFact):
+class PortStatus(Fact):
     """The current state of a switch port. ``reason`` is as in ``SwitchEvent``."""
 
     subject: ClassVar[str] = "the state of switch ports"
@@ -116,7 +116,7 @@ class PortStatus(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SystemMtu(DescribedFact):
+class SystemMtu(Fact):
     """The size of the largest IP packet that the gigabit ports of a switch currently forward."""
 
     subject: ClassVar[str] = "the MTU of switches"
@@ -129,7 +129,7 @@ class SystemMtu(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PortCounters(DescribedFact):
+class PortCounters(Fact):
     """The cumulative packet counters of a switch port. A counter is None if the output lacks it."""
 
     subject: ClassVar[str] = "errors and drops on switch ports"
@@ -153,7 +153,7 @@ class PortCounters(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SwitchClock(DescribedFact):
+class SwitchClock(Fact):
     """The time that a switch showed when the output was collected."""
 
     subject: ClassVar[str] = "the clocks of switches"
@@ -166,7 +166,7 @@ class SwitchClock(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LastConfigured(DescribedFact):
+class LastConfigured(Fact):
     """The time of the last change that the header of a switch's configuration states."""
 
     time: SwitchTime
@@ -177,7 +177,7 @@ class LastConfigured(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class SwitchUptime(DescribedFact):
+class SwitchUptime(Fact):
     """The time for which a switch had been running when the output was collected."""
 
     subject: ClassVar[str] = "the uptime of switches"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from .observation import DescribedFact, Place
+from .observation import Fact, Place
 from .snooping import Family
 
 COROSYNC_PORT = 5405
@@ -39,7 +39,7 @@ class ConfiguredLink:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ClusterLayout(DescribedFact):
+class ClusterLayout(Fact):
     """The nodes, links and quorum server in a cluster's configuration."""
 
     nodes: tuple[ConfiguredNode, ...] = ()
@@ -59,7 +59,7 @@ class ClusterLayout(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class CorosyncVersion(DescribedFact):
+class CorosyncVersion(Fact):
     """The major version of corosync, which determines the default transport."""
 
     major: int
@@ -72,7 +72,7 @@ class CorosyncVersion(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class UnicastCaptured(DescribedFact):
+class UnicastCaptured(Fact):
     """The datagrams from one socket to a default port of corosync, in a capture on the host ``where``.
 
     ``largest`` is the size of the largest UDP payload, in bytes.
@@ -93,7 +93,7 @@ class UnicastCaptured(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class VrrpInUse(DescribedFact):
+class VrrpInUse(Fact):
     """The fact that a host runs VRRP. ``peers`` lists the peer addresses if advertisements are unicast.
 
     ``vrid`` is the virtual router ID, and ``addresses`` lists the virtual addresses. ``source`` is the
@@ -118,7 +118,7 @@ class VrrpInUse(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class VrrpNoAccept(DescribedFact):
+class VrrpNoAccept(Fact):
     """A VRRP instance whose master drops the packets to its virtual ``addresses``.
 
     ``keywords`` names the settings that turn accept mode off. ``version`` is the VRRP version.
@@ -141,7 +141,7 @@ class VrrpNoAccept(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RunningDaemons(DescribedFact):
+class RunningDaemons(Fact):
     """The cluster and network daemons that were running on a host when ``mcast collect`` ran as root."""
 
     names: tuple[str, ...]
@@ -152,7 +152,7 @@ class RunningDaemons(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class NameAddress(DescribedFact):
+class NameAddress(Fact):
     """The address to which a host resolves a name."""
 
     name: str
@@ -164,7 +164,7 @@ class NameAddress(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LldpNeighbour(DescribedFact):
+class LldpNeighbour(Fact):
     """The device and port that LLDP or CDP reports at the far end of an interface."""
 
     interface: str
@@ -184,7 +184,7 @@ class LldpNeighbour(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QueriesUnanswered(DescribedFact):
+class QueriesUnanswered(Fact):
     """A capture ended with ``queries`` general queries that no membership report followed."""
 
     subject: ClassVar[str] = "responses to queries"
@@ -199,7 +199,7 @@ class QueriesUnanswered(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class RejectedSetting(DescribedFact):
+class RejectedSetting(Fact):
     """A setting in corosync.conf that violates a ``rule`` of corosync 3.
 
     ``needs_knet`` is True if the file has settings that corosync 2 does not support.
@@ -218,7 +218,7 @@ BY_POSITION = "the node in position "
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ReachablePeers(DescribedFact):
+class ReachablePeers(Fact):
     """The IDs of all nodes that are reachable from the node ``local``.
 
     ``rows`` contains the input locations of the link states.

@@ -16,7 +16,7 @@ from _mcast.reporting.text.comparison import as_data
 from _mcast.scenario.profiles import load
 from _mcast.testing.platforms.table import HEADINGS, Row, data
 from _mcast_site.facts.experiments import ResetSetting
-from _mcast_site.facts.observation import DescribedFact
+from _mcast_site.facts.observation import Fact
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
 
@@ -133,7 +133,7 @@ def test_diagnosis_json_keys_are_documented(tmp_path: Path, capsys: pytest.Captu
 
 def test_every_fact_type_is_documented() -> None:
     named = set(re.findall(r"^\| `([A-Z]\w+)` \| \S", section("## read"), re.MULTILINE))
-    kinds = [*DescribedFact.__subclasses__(), ResetSetting]  # Commands import this type only on demand.
+    kinds = [*Fact.__subclasses__(), ResetSetting]  # Commands import this type only on demand.
     kinds += [subclass for kind in kinds for subclass in kind.__subclasses__()]
     assert named == {kind.__name__ for kind in kinds}
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from _mcast_site.facts.observation import DescribedFact
+from _mcast_site.facts.observation import Fact
 from ..cause_types import FaultSite, KnownCause
 from ..fact_index import FactIndex
 from ..findings import RuleFinding, make_finding
@@ -30,7 +30,7 @@ QUERIER_CAUSES = (
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ModelFinding(DescribedFact):
+class ModelFinding(Fact):
     """A failure that the model predicts, with the key of its cause.
 
     ``is_confirmed`` is True if the prediction matches the observed symptom and does not depend on guessed
