@@ -17,7 +17,8 @@ from .host_nat import with_nat
 
 def link_layer_rules(site: Site, state: SiteState, evaluated: Sequence[Table] = ()) -> Iterator[Assumption]:
     """Yield the link-layer rules that may match corosync's packets, except in the ``evaluated`` tables."""
-    protocols, ports = set(), set()
+    protocols: set[int] = set()
+    ports: set[int] = set()
     for connection in _connections(state):
         protocols.update((connection.protocol, IGMP) if connection.group else (connection.protocol,))
         ports.update((connection.port, connection.source_port))
