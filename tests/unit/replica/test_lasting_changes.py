@@ -1,5 +1,6 @@
 """The narrowest repairs of recorded hosts, and their lasting changes for the owner of each setting."""
 
+import re
 from ipaddress import ip_address
 from itertools import permutations
 
@@ -29,6 +30,10 @@ CONNECTED = (
     "10.0.0.0/24 dev eno1 proto kernel scope link src 10.0.0.1N\n"
     "local 10.0.0.1N dev eno1 table local proto kernel scope host src 10.0.0.1N\n"
 )
+
+
+def cited_lines(lasting):
+    return tuple(map(int, re.findall(r"\(line (\d+)\)", lasting.text)))
 
 
 def inputs(*hosts):
@@ -94,7 +99,7 @@ def test_shared_proxmox_file_gets_one_change_for_both_directions():
         "IN ACCEPT -source 10.0.0.11,10.0.0.12,10.0.0.13 -p udp -dport 5405",
         "OUT ACCEPT -dest 10.0.0.11,10.0.0.12,10.0.0.13 -p udp -dport 5405",
     )
-    assert corrections[0][1].lasting.cited == (6, 7)
+    assert cited_lines(corrections[0][1].lasting) == (6, 7)
     assert fix_text(corrections) == shared.text
 
 
@@ -114,7 +119,7 @@ def test_shared_proxmox_file_gets_one_change_for_both_directions():
 )
 def test_proxmox_change_cites_the_dropping_line(outputs, path, cited, has_lines):
     lasting = repairs(compare(outputs)[0].suspects[0])[0].lasting
-    assert (lasting.path, lasting.cited, bool(lasting.lines)) == (path, cited, has_lines)
+    assert (lasting.path, cited_lines(lasting), bool(lasting.lines)) == (path, cited, has_lines)
     assert lasting.is_shared == (path == CLUSTER_FW)
 
 

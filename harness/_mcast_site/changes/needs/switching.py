@@ -89,7 +89,6 @@ class ActivePort:
     bundling: Bundling = Bundling.NONE
     lacp: str = ""
     """The mode of a configured LAG: active, passive or off. It is empty for any other port."""
-    is_fast: bool = False
     acls_in: tuple[AccessList, ...] = ()
     acls_out: tuple[AccessList, ...] = ()
     """The access lists of all legs. A frame may take any leg, so it must pass all of them."""
@@ -309,7 +308,6 @@ class Switching:
             may_have_larger_mtu=all(switches[owner].device.hides_mtu for owner in groups),
             bundling=lag_bundling(group),
             lacp=_lacp_mode(groups.values()),
-            is_fast=group.lacp_rate == "fast",
             acls_in=_access_lists((switches[owner], part.acl_in) for owner, part in groups.items()),
             acls_out=_access_lists((switches[owner], part.acl_out) for owner, part in groups.items()),
             is_protected=group.protected,

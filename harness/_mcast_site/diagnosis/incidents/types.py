@@ -140,11 +140,9 @@ class Timeline:
         """Return whether an event comes from a log excerpt, whose lines the user selected as relevant."""
         return event.at is None or event.at.source not in self.whole_sources
 
-    def format_time(self, time_s: float | None, *, with_date: bool = True) -> str:
+    def format_time(self, time_s: float | None) -> str:
         """Format a time as the nodes' local time, such as "2026-03-09 03:00:10" or "9 Mar 03:00:10"."""
         if time_s is None:
             return "an unknown time"
         local = _EPOCH + timedelta(seconds=time_s + (self.utc_offset_s or 0))
-        if not with_date:
-            return f"{local:%H:%M:%S}"
         return f"{local:%Y-%m-%d %H:%M:%S}" if self.has_year else f"{local.day} {local:%b %H:%M:%S}"

@@ -54,7 +54,7 @@ from .switches.settings import vlan_settings
 from .switches.spanning_tree import LOOP_REASON, TreeTranscriber
 from .switches.static_ports import Neighbours, neighbours
 from .vlan import VlanChoice, choose_vlan, vlan_by_address
-from .vlan_selection import MAX_UNGROUPED, bridged_vlans, configured_vlans, group_remarks, joined_vlans
+from .vlan_selection import MAX_UNGROUPED, bridged_vlans, group_remarks, joined_vlans
 
 _ONLY_SWITCH = "sw1"
 _NOT_GIVEN = "placeholder, because no switch configuration was given; run mcast profiles to list platforms"
@@ -71,7 +71,6 @@ def draft(  # noqa: PLR0913  one parameter for each source of the draft
     cabling: DraftCabling | None = None,
     hosts: Sequence[DraftNode] = (),
     ports: Iterable[tuple[str, str]] = (),
-    complete: bool = False,
     network_only: bool = False,
     only_link: Literal[0] | None = None,
     signs: Collection[StackSign] = (),
@@ -81,11 +80,10 @@ def draft(  # noqa: PLR0913  one parameter for each source of the draft
     ``evidence`` is the data from the accompanying command output. ``also`` lists additional VLANs to include.
     ``cabling`` contains the connections from an earlier draft, which apply unless the input contradicts them.
     ``hosts`` lists additional nodes, on switch ports or on host bridges, and ``ports`` lists additional
-    switch ports that are in use. If ``complete`` is true, the draft includes all ports and VLANs of each
-    switch, instead of only the ports and VLANs that can affect the nodes. If ``network_only`` is true, the
-    caller supplies the traffic, so the draft does not consider the size of the cluster's packets. If
-    ``only_link`` is 0, each node has only its interface for the cluster's first link, to which ``vlan``
-    always refers. ``signs`` lists the evidence about the cluster's software outside the configurations.
+    switch ports that are in use. If ``network_only`` is true, the caller supplies the traffic, so the draft
+    does not consider the size of the cluster's packets. If ``only_link`` is 0, each node has only its
+    interface for the cluster's first link, to which ``vlan`` always refers. ``signs`` lists the evidence
+    about the cluster's software outside the configurations.
     """
     if only_link:
         raise ValueError("only the first link can be drafted alone; omit only_link to draft all links")
@@ -100,7 +98,7 @@ def draft(  # noqa: PLR0913  one parameter for each source of the draft
     interfaces, added = others.behind_bridges(site, site.bridges)
     names = {bridge.switch.name for bridge in added}
     siblings = [bridge for bridge in site.siblings if bridge.switch.name not in names]
-    needed = [bridge for bridge in siblings if complete or _is_needed(bridge, site, hosts)]
+    needed = [bridge for bridge in siblings if _is_needed(bridge, site, hosts)]
     omitted, siblings = len(siblings) - len(needed), [*added, *needed]
     omissions = [f"{omitted} host bridges without a node or a querier are left out"] if omitted else []
     bridges = [*site.bridges.values(), *siblings]
@@ -113,8 +111,6 @@ def draft(  # noqa: PLR0913  one parameter for each source of the draft
     listed = {number for number in vlans if number is not None}
     groups = bridged_vlans(site.index, site.transcribers, bridges, listed)
     listed |= groups.keys()
-    if complete:
-        listed = listed.union(*map(configured_vlans, site.devices.values()), *_access_vlans(site))
     declared = (device.vlans.get(number) for device in site.devices.values() for number in tuple(listed))
     listed |= {found.primary for found in declared if found is not None and found.primary is not None}
     drafted = Draft(
@@ -123,7 +119,7 @@ def draft(  # noqa: PLR0913  one parameter for each source of the draft
         is_vlan_guessed=placement.vlan_choice.is_guess,
         subnet=placement.subnet,
         switches=(
-            *_switches(site, listed, attached, complete, others.interfaces),
+            *_switches(site, listed, attached, others.interfaces),
             *(bridge.with_vlans(listed) for bridge in bridges),
         ),
         nodes=(*(site.bridges[n.name].node if n.name in site.bridges else n for n in site.nodes), *hosts),
@@ -524,16 +520,10 @@ def _untagged_vlans(site: DraftProgress, hosts: Sequence[DraftNode]) -> Iterator
         yield from (site.index.port(switch, port).vlan for port, peer in peers.items() if not peer)
 
 
-def _access_vlans(site: DraftProgress) -> Iterator[set[int]]:
-    for switch in site.switches:
-        yield {vlan for port in site.index.ports(switch).values() if (vlan := untagged_vlan(port))}
-
-
 def _switches(
     site: DraftProgress,
     vlans: set[int],
     hosts: Sequence[DraftNode],
-    complete: bool,
     interfaces: Sequence[DraftNode],
 ) -> Iterator[DraftSwitch]:
     """Yield the physical switches. ``interfaces`` is the subset of ``hosts`` that belongs to the cluster."""
@@ -541,18 +531,15 @@ def _switches(
         yield _placeholder((*site.nodes, *interfaces), () if site.vlan is None else vlans)
     required = site.unnamed_vlans(hosts)
     used = (site.index.parsed(switch, port) for switch, peers in site.peers.items() for port in peers)
-    has_jumbo_ports = complete or any(port.mtu is not None for port in used)
+    has_jumbo_ports = any(port.mtu is not None for port in used)
     trees = TreeTranscriber(site.connected, vlans)
     for name in site.switches:
         device = site.devices[name]
         existing = [vlan for vlan in vlans if device.has_vlan(vlan) is not False or (name, vlan) in required]
-        ports: Mapping[str, object] = site.peers[name]
-        if complete:
-            ports = {**ports, **{site.index.group(name, port).name: "" for port in site.index.ports(name)}}
         mtu = mtus.switch_mtu(device, (*site.nodes, *interfaces))
         if has_jumbo_ports and device.max_packet_size() != STANDARD_MTU:
             mtu = device.max_packet_size()
-        settings = trees.entry(name, None if site.vlan is None else existing, ports, mtu)
+        settings = trees.entry(name, None if site.vlan is None else existing, site.peers[name], mtu)
         yield DraftSwitch(name=name, title=site.switches[name].platform.title, settings=settings)
 
 

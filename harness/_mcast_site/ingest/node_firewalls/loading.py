@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.config.linux_commands import LinuxCommand, find_rejection
 from _mcast.net.addresses import parse_network
+from _mcast.net.protocols.firewall.iptables import FAMILIES
 from _mcast.secrets import has_hidden_payload, redact_rules
 from _mcast_site.model.firewall import ListedRule, Table
 from _mcast_site.model.lab_rules import rewrite_for_lab
@@ -22,7 +23,6 @@ _SET_NAME = re.compile(r"[\w.:-]{1,31}", re.ASCII)
 _MATCH_SET = re.compile(r"--match-set (\S+)")
 _STRING = re.compile(r'"[^"]*"')
 _TEMPORARY_SET = "mcast-new"
-_FAMILIES = {"iptables": "ip", "ip6tables": "ip6"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -174,7 +174,7 @@ class _Writer:
                         self._omit(origin.file if origin else name, origin.line if origin else 0, problem)
                     else:
                         lines.append(text)
-            key = f"{tool}-restore", _FAMILIES[tool], "filter"
+            key = f"{tool}-restore", FAMILIES[tool], "filter"
             table = self._tables.setdefault(key, [*FILTER_TABLE, "COMMIT"])
             table[1:1] = declarations
             table[table.index("COMMIT") : table.index("COMMIT")] = lines

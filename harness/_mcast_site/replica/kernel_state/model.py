@@ -77,15 +77,13 @@ class SettingOwner(Enum):
 class LastingChange:
     """A change for the tool that owns a setting. ``lines`` are its commands, or the lines of its file.
 
-    ``path`` is a file on the host, and ``cited`` holds the numbers of its responsible lines. ``undone_by``
-    names the events that revert the temporary commands.
+    ``path`` is a file on the host. ``undone_by`` names the events that revert the temporary commands.
     """
 
     text: str
     lines: tuple[str, ...] = ()
     owner: SettingOwner = SettingOwner.UNKNOWN
     path: str = ""
-    cited: tuple[int, ...] = ()
     undone_by: str = "a reboot"
     note: str = ""
     is_needed: bool = True

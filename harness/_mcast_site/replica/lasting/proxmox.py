@@ -50,7 +50,6 @@ def open_firewall(
         text=f"in {file}, correct {cited}",
         owner=SettingOwner.PROXMOX,
         path=file,
-        cited=tuple(source.line for source in sources),
         undone_by=undone_by,
         note=_QUORUM,
         is_shared=is_shared,

@@ -16,6 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast_site.changes.change_check.inputs.pending_interfaces import PENDING_INTERFACES
 from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.ingest.bridge_limit import IFUPDOWN2_CONF
 from _mcast_site.ingest.configs.linux.compiled_rules import TOOLS
 from _mcast_site.ingest.host_systems import INTERFACES, host_system
 from _mcast_site.ingest.load import Site
@@ -40,7 +41,6 @@ _UNITS = "/usr/lib/systemd/system"
 _ENABLED = "/etc/systemd/system/multi-user.target.wants"
 _RULES = f"{FOLDER}/{PROXMOX}"
 _MISSING_RULES = (AssumptionCode.STATE_NOT_RESTORED, AssumptionCode.FIREWALL_NOT_PARSED)
-_IFUPDOWN2_CONF = "/etc/network/ifupdown2/ifupdown2.conf"
 _SESSION_UNITS = (
     "systemd-logind.service",
     "systemd-user-sessions.service",
@@ -72,7 +72,7 @@ ExecStart=sh -c 'test ! -f {PENDING_INTERFACES} || mv {PENDING_INTERFACES} {INTE
 _IFUPDOWN2_SETTINGS = f"""\
 [Service]
 ExecStartPre=-sed -i -e 's|^multiple_vlan_aware_bridge_support=.*|multiple_vlan_aware_bridge_support=1|' \\
-    -e 's|^state_dir=.*|state_dir=/run/network/|' {_IFUPDOWN2_CONF}
+    -e 's|^state_dir=.*|state_dir=/run/network/|' {IFUPDOWN2_CONF}
 """
 _UNUSED_SCRIPTS = ("/etc/network/if-up.d/mtu", "/etc/network/if-up.d/bridgevlanport")
 """The scripts for ifupdown that the ifupdown2 of Proxmox VE skips, whereas that of Debian would run them."""
@@ -261,7 +261,7 @@ def _add_proxmox(disk: dict[str, DiskFile], *, uses_ifupdown2: bool) -> None:
     for tool in _LEGACY_TOOLS:  # pve-firewall selects them, even if it is disabled.
         _add_link(disk, f"/etc/alternatives/{tool}", f"/usr/sbin/{tool.replace('tables', 'tables-legacy')}")
     if uses_ifupdown2:
-        if _IFUPDOWN2_CONF not in disk:
+        if IFUPDOWN2_CONF not in disk:
             _add(disk, f"{_UNITS}/networking.service.d/mcast-settings.conf", _IFUPDOWN2_SETTINGS)
         for path in _UNUSED_SCRIPTS:
             disk.pop(path, None)

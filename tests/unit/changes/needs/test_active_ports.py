@@ -105,23 +105,17 @@ def test_spanning_tree_blocks_several_vlans_of_a_port(cached_cluster):
 
 
 @pytest.mark.parametrize(
-    ("edits", "bundling", "lacp", "is_fast"),
+    ("edits", "bundling", "lacp"),
     [
-        row("a plain port", [], Bundling.NONE, "", False),
-        row("a static LAG", [STATIC, STATIC_LAG], Bundling.STATIC, "off", False),
-        row("active LACP", [LACP, ACTIVE_LAG], Bundling.LACP, "active", False),
-        row(
-            "passive LACP at the fast rate",
-            [LACP, lag("passive"), add_to_port("[12]3", "lacp rate fast")],
-            Bundling.LACP,
-            "passive",
-            True,
-        ),
+        row("a plain port", [], Bundling.NONE, ""),
+        row("a static LAG", [STATIC, STATIC_LAG], Bundling.STATIC, "off"),
+        row("active LACP", [LACP, ACTIVE_LAG], Bundling.LACP, "active"),
+        row("passive LACP", [LACP, lag("passive")], Bundling.LACP, "passive"),
     ],
 )
-def test_link_aggregation_of_a_port(cached_cluster, edits, bundling, lacp, is_fast):
+def test_link_aggregation_of_a_port(cached_cluster, edits, bundling, lacp):
     port = cached_cluster.state(*edits).switching.port_of[FIRST_CARD]
-    assert (port.bundling, port.lacp, port.is_fast, port.fault) == (bundling, lacp, is_fast, "")
+    assert (port.bundling, port.lacp, port.fault) == (bundling, lacp, "")
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ from _mcast_site.ingest.edited_archives import boot_commands, include_line
 from _mcast_site.ingest.included_rules import included_files
 from _mcast_site.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
 from _mcast_site.ingest.load import Site
+from _mcast_site.model.firewall import IP_TOOLS
 from _mcast_site.model.host_files import StartupCommand
 from _mcast_site.model.openings import Manager
 from _mcast_site.model.scripts.boot_files import STOCK_SCRIPT
@@ -20,7 +21,6 @@ from ..state import SiteState
 from .effects import hook_effects, script_summaries
 from .firewalls import HookedFirewall, HostFlow, loaded_rules, opened_packets
 
-_PLAIN_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 _WHEN = "at the next boot or reload"
 
 
@@ -69,7 +69,7 @@ class _HostChange:
             return
         yield from self._returning_bans(bans, opened)
         files, old_members = self._old.firewalls.get(self._name), self._members(self._sites[0])
-        boots_from_files = bool(old_members) and files is not None and files.tool in _PLAIN_TOOLS
+        boots_from_files = bool(old_members) and files is not None and files.tool in IP_TOOLS
         starts = [loaded_rules(self._new.firewall(self._name))]
         if boots_from_files:
             starts.append(list(boot_commands(self._members(self._sites[1]))))

@@ -19,6 +19,7 @@ from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.ingest.outputs.hosts.iproute2.bridges import GROUPS
 from _mcast_site.model.devices import Device, StaticGroupEntry, Tunnel
 from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, HostNetwork, is_for_guests
+from _mcast_site.model.scripts.kernel_commands import REJECTING
 from _mcast_site.model.vlan_ranges import MAX_VLAN_ID
 from ..base.line_coverage import LineCoverage, LineStatus
 from ..base.platform import Platform
@@ -37,7 +38,6 @@ _USED, _UNKNOWN = LineStatus.USED, LineStatus.NOT_UNDERSTOOD
 _KINDS = {kind.value: kind for kind in LinkKind}
 _PLAIN_KINDS = frozenset({"", "veth", "tun", "dummy"})
 SHAPERS = frozenset({"netem", "tbf", "htb", "hfsc", "cake", "blackhole", "plug", "ingress", "clsact"})
-_REJECTING = frozenset({"blackhole", "unreachable", "prohibit"})
 _MAIN_PRIORITY = 32766
 _HOST_SYSCTLS = {"igmp_max_memberships": "net.ipv4", "bridge-nf-call-iptables": "net.bridge"}
 _INTERFACE_SYSCTLS = frozenset({"rp_filter", "force_igmp_version"})
@@ -294,14 +294,14 @@ class _Builder:
         for rule in sorted(self._state.all(RoutingRule), key=lambda rule: rule.priority):
             if rule.priority >= _MAIN_PRIORITY:
                 break
-            if rule.action not in _REJECTING or rule.source or rule.is_conditional or not rule.destination:
+            if rule.action not in REJECTING or rule.source or rule.is_conditional or not rule.destination:
                 return
             self._reject(
                 _rule_command(rule), rule.destination, ip_network(rule.destination).max_prefixlen + 1
             )
         for table in self._state.all(RouteTable):
             for entry in table.routes:
-                if entry.kind in _REJECTING and entry.table == "main":
+                if entry.kind in REJECTING and entry.table == "main":
                     self._reject(
                         _route_command(entry), entry.destination, ip_network(entry.destination).prefixlen
                     )

@@ -77,7 +77,7 @@ Abbreviations occur only in commands that were typed by hand.
 """
 
 
-def statements(coverage: LineCoverage, *, negation: str = "no") -> tuple[Statement, ...]:
+def statements(coverage: LineCoverage) -> tuple[Statement, ...]:
     """Parse a Cisco-style configuration and return its top-level statements with their nested statements."""
     kept = tuple(_settings(coverage))
     flat = not any(line.text[:1].isspace() for line in kept)
@@ -88,14 +88,14 @@ def statements(coverage: LineCoverage, *, negation: str = "no") -> tuple[Stateme
         while exits and exits[-1] < line.number:
             exits.pop()
             above.clear()
-        statement = parse_statement(line, negation)
+        statement = parse_statement(line)
         indent = len(line.text) - len(line.text.lstrip())
         if not indent and above and above[0][0] == 0 and above[0][1].words[0] in _BLOCKS:
             text = " ".join(statement.words)
             is_global = _BEGINS.match(text) and not statement.is_no
             indent = int(bool(_WITHIN.match(text)) or (flat and not is_global))
         nest(found, above, statement, indent)
-    record(coverage, found, negation)
+    record(coverage, found)
     return tuple(found)
 
 
@@ -118,15 +118,15 @@ def walk_statements(found: Iterable[Statement]) -> Iterator[Statement]:
         yield from walk_statements(statement.children)
 
 
-def parse_statement(line: Line, negation: str = "no") -> Statement:
+def parse_statement(line: Line) -> Statement:
     """Split a non-empty line into its words, and expand abbreviated keywords."""
     words = tuple(line.text.split())
-    first, *rest = (word.lower() for word in words[words[0] == negation and len(words) > 1 :])
+    first, *rest = (word.lower() for word in words[words[0] == "no" and len(words) > 1 :])
     is_stack_member = first == "switch" and "".join(rest[:1]).isdecimal()
     is_short = (first in _SHORT and not is_stack_member) or (first, *rest[:1]) in {("ip", "add"), ("sh",)}
     if is_short:
         words = _expand_abbreviations(words)
-    is_no = words[0] == negation and len(words) > 1
+    is_no = words[0] == "no" and len(words) > 1
     is_default = words[0] == "default" and len(words) > 1
     return Statement(line=line, words=words[is_no or is_default :], is_no=is_no, is_default=is_default)
 
