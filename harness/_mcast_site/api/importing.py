@@ -7,9 +7,11 @@ from pathlib import Path
 from typing import Literal
 
 from _mcast.api.scenarios import FilePath, store_scenario
+from _mcast.assumptions import AssumptionCode
 from _mcast.errors import ArgumentError, ScenarioError
 from _mcast.scenario.loader import LoadedVariant, examine
 from _mcast.verdict.counterexamples import as_counterexample
+from ..changes.needs.catalogue import NeedKind, corosync_needs
 from ..changes.needs.cluster_versions import NoClusterError
 from ..changes.needs.filters.omitted_rules import omitted_rules
 from ..changes.needs.versions import resolve_versions
@@ -119,9 +121,11 @@ def _with_omitted_rules(draft: Draft, site: Site) -> Draft:
         state = resolve_versions([site, site]).states[0]
     except NoClusterError:
         return draft
-    rules = {
-        (rule.code, rule.file, rule.line): as_counterexample(rule) for rule in omitted_rules(site, state)
-    }
+    found = list(omitted_rules(site, state))
+    if any(need.faults for need in corosync_needs(state) if need.kind is NeedKind.LINK):
+        # Without the addresses of a link, the trace cannot show that any omitted rule is harmless.
+        found += (item for item in draft.assumptions if item.code is AssumptionCode.FIREWALL_RULE)
+    rules = {(rule.code, rule.file, rule.line): as_counterexample(rule) for rule in found}
     others = (item for item in draft.assumptions if (item.code, item.file, item.line) not in rules)
     return replace(draft, assumptions=(*others, *rules.values()))
 

@@ -67,6 +67,11 @@ def import_site(folder):
     return scenario
 
 
+def marked_rules(scenario):
+    lines = scenario.read_text().splitlines()
+    return [line for line in lines if "code: firewall-rule" in line and "withholds: pass" in line]
+
+
 @pytest.mark.parametrize(
     ("layout", "file", "withholds"),
     [
@@ -93,10 +98,17 @@ def import_site(folder):
     ],
 )
 def test_import_marks_only_the_rules_that_may_affect_corosync(tmp_path, layout, file, withholds):
-    lines = import_site(write_layout(tmp_path / "site", layout, file).folder).read_text().splitlines()
+    site = write_layout(tmp_path / "site", layout, file)
 
-    marked = [line for line in lines if "code: firewall-rule" in line and "withholds: pass" in line]
-    assert len(marked) == withholds
+    assert len(marked_rules(import_site(site.folder))) == withholds
+
+
+@pytest.mark.parametrize(("file", "withholds"), [(DNAT, True), (set_rule(22), False)])
+def test_omitted_rule_is_marked_if_the_ring_names_are_unresolved(tmp_path, file, withholds):
+    site = write_layout(tmp_path / "site", KNET, file)
+    site.substitute("corosync.conf", r"10\.44\.10\.", "ring-")
+
+    assert len(marked_rules(import_site(site.folder))) == withholds
 
 
 @pytest.mark.parametrize(("file", "exit_code"), [(DNAT, UNVERIFIED), (DOCKER, PASSED)])
