@@ -93,8 +93,9 @@ def test_manual_addition_of_a_vlan_is_not_doubted(tmp_path, ports_are_untagged):
     added = ("rack1.*", "vlan 50\n", "vlan 40\n   tagged 24,Trk1-Trk3\n   exit\nvlan 50\n")
     old = copy_layout("ovs-procurve", tmp_path / "old", *edits)
     new = copy_layout("ovs-procurve", tmp_path / "new", *edits, added)
+    management = ["ssh", "api", "gateway:10.45.10.1", "subnet:10.45.10.0/24"]
 
-    result = rehearse(old, new, step=["apply rack1"], ignore_needs=["ssh", "api"], lab=False)
+    result = rehearse(old, new, step=["apply rack1"], ignore_needs=management, lab=False)
 
     assert (result.status, codes(result)) == ("unverified", set())
 
