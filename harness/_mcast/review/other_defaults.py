@@ -29,7 +29,6 @@ from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
 from .other_seeds import longest_query_gap_s
 from .variations import Variations, failed_expectations
-from .vlan_snooping import find_failing_vlan_snooping
 
 _BRIEF_FLOOD = 0.5
 """The share of a stream that another default may flood, for example just after the first query."""
@@ -93,7 +92,6 @@ def is_plausible(plan: Plan, setting: str, value: object) -> bool:
 def find_failing_defaults(outcome: Outcome, history: History, variations: Variations) -> Iterator[Assumption]:
     """Yield a counterexample for each default with which a passing run can fail. Raises KeyboardInterrupt."""
     variant, plan = variations.variant, outcome.plan
-    yield from find_failing_vlan_snooping(variations)
     if variant.role is VariantRole.FAULT:  # its symptom is the evidence for the profile
         return
     for assumption in _read_defaults(outcome, history):

@@ -16,7 +16,7 @@ network:
     plain: {profile: class-d}
   bridges:
     vmbr0: {}
-    vmbr1: {vlans: [20]}
+    vmbr1: {vlans: [20], vlan_snooping: on}
   routers:
     r1: {on: sw1, vlan: 10}
   nodes:

@@ -32,7 +32,7 @@ def network(folder, bridge, queriers=(), *, family=4, steps="", untagged=False):
     group = "239.192.0.{}" if family == 4 else "ff15::{}"
     lines = [
         "scenario: hypervisors\nsource: measured\nduration: 600s\nnetwork:",
-        f"  switches: {{sw: {{vlans: {{{vlans}}}}}}}\n  bridges:",
+        f"  switches: {{sw: {{vlan_snooping: on, vlans: {{{vlans}}}}}}}\n  bridges:",
         *(f"    br{number}: {{{own}{bridge}}}" for number in HYPERVISORS),
         "  nodes:",
         *(f"    {kind}{n}: {{on: br{n}{place}}}" for kind, place in kinds.items() for n in HYPERVISORS),
@@ -62,6 +62,8 @@ MEASURED = [
     (SHARED, (10, 20), (6, 6, 6)),
     (SHARED, (10,), (0, 0, 6)),
     (f"{SHARED}, querier: on", (), (0, 2, 2)),
+    ("snooping: on", (10,), (0, 0, 6)),
+    ("querier: on", (), (0, 2, 2)),
     (PLAIN, (10,), (0,)),
     (f"{PLAIN}, querier: on", (), (0,)),
     (SHARED, (20,), (6, 6, 0)),
@@ -207,7 +209,7 @@ def test_a_querier_that_loses_to_another_vlan_creates_no_router_port(tmp_path):
         source: kernel
         duration: 600s
         network:
-          switches: {sw: {vlans: [10, 20]}}
+          switches: {sw: {vlans: [10, 20], vlan_snooping: on}}
           bridges: {br: {vlans: [10, 20], vlan_snooping: off}}
           routers:
             low: {on: br, vlan: 10, querier: {version: 2}}

@@ -95,17 +95,6 @@ def stopped_querier(router):
     }
 
 
-def querying_bridge(**settings):
-    bridge = {"querier": "on", "address": "10.77.0.250", "vlans": [20], **settings}
-    devices = {
-        "switches": {"sw": {"profile": "class-c", "vlans": [20]}},
-        "bridges": {"br": bridge},
-        "links": [["sw", "br"]],
-        "nodes": {"n": {"count": 2, "on": "sw", "vlan": 20}},
-    }
-    return {"duration": "300s", "network": devices, "expect": [DELIVERS]}
-
-
 def filtered_mesh(rule, *expectations):
     nodes = network()["nodes"] | rules(rule)["network"]["nodes"]
     traffic = {"feed": {"mesh": "n", "group": "239.1.1.1", "interval": "1s"}}
@@ -118,7 +107,6 @@ OTHER_STREAM = {
     "expect": [{**DELIVERS, "deliver": "other"}],
 }
 WITHHELD = {
-    "scenario-warning network.bridges.br.vlan_snooping": querying_bridge(),
     "unevaluated-control broken": LARGE | with_fix(small_ports(1000), OTHER_STREAM),
     "unproved-fix repaired": {"variants": {"repaired": {"role": "fix", "expect": [DELIVERS]}}},
     "expiry-after-end sw (probe)": SHORT_PROBE,
@@ -193,14 +181,6 @@ WITHHELD = {
     },
 }
 PASSED = {
-    "the bridge states its per-VLAN snooping": querying_bridge(vlan_snooping="on"),
-    "a VLAN's querier implies per-VLAN snooping": querying_bridge(
-        querier="off", vlans={20: {"querier": "on"}}
-    ),
-    "the bridge also works without per-VLAN snooping": {
-        "network": {**network("linux-bridge", vlans=[20]), "nodes": querying_bridge()["network"]["nodes"]},
-        "expect": [DELIVERS],
-    },
     "the probe stops explicitly": {
         **SHORT_PROBE,
         "traffic": {"ping": {**SHORT_PROBE["traffic"]["ping"], "stop": "10s"}},

@@ -97,7 +97,8 @@ def _changed_native_switches(before: PlannedNetwork, after: PlannedNetwork) -> I
         if old.data_plane is DataPlane.OPENVSWITCH:
             kind, remedy = "an Open vSwitch switch", 'add "emulated: on"'
         elif old.querier_group:
-            kind, remedy = "a bridge whose VLANs share one querier state", _USE_VARIANTS
+            kind = "a bridge whose VLANs share one querier state"
+            remedy = f'{_USE_VARIANTS}, or set "vlan_snooping: on" if your bridge has that option'
         else:
             continue
         if _essentials(old) != _essentials(new):

@@ -17,10 +17,6 @@ from ..types.devices import PlanSwitch
 from .behaviour import SwitchConfiguration
 from .switch_entry import SwitchEntry
 
-_PER_VLAN_KEYS = frozenset({"static_groups"})
-"""The switch settings that may differ per VLAN even on a Linux bridge whose VLANs share their
-snooping state.
-"""
 _CONTEXT_FIELDS = (
     "querier",
     "membership_interval_s",
@@ -96,10 +92,7 @@ def reject_per_vlan_settings(
 
     Return True if any such setting was found.
     """
-    given = settings.model_fields_set - _PER_VLAN_KEYS
-    if settings.mld is not None and settings.mld.model_fields_set <= _PER_VLAN_KEYS:
-        given -= {"mld"}
-    keys = [key for key in SwitchSettings.model_fields if key in given and getattr(settings, key) is not None]
+    keys = settings.context_keys
     for key in keys:
         errors.add((*loc, key), describe_shared(switch, f'"{key}" cannot be set for one VLAN'))
     return bool(keys)

@@ -201,7 +201,7 @@ def uses_port_model(network: Network) -> bool:
             return True
         if not switch.is_edge_port():
             return True
-        if vlans and (switch.bond or switch.vlan_snooping is False):
+        if vlans and (switch.bond or switch.shares_querier):
             return True
         if any(vlan.state != "active" or vlan.svi != "up" or vlan.private for vlan in vlans):
             return True
@@ -514,7 +514,7 @@ def _switch(
     begins: ByProtocol[SwitchConfiguration],
     ports: tuple[Port, ...],
 ) -> PlanSwitch:
-    shares_querier = device.vlan is not None and (written.vlan_snooping is False or not written.vlan_aware)
+    shares_querier = device.vlan is not None and written.shares_querier
     return PlanSwitch(
         name=device.name,
         chassis=chassis_of(device.name),

@@ -68,7 +68,7 @@ class Chassis:
     @property
     def shares_querier(self) -> bool:
         """Whether all VLANs share one querier state."""
-        return self.has_vlans and (self.written.vlan_snooping is False or not self.written.vlan_aware)
+        return self.has_vlans and self.written.shares_querier
 
     @cached_property
     def listed_vlans(self) -> tuple[int | None, ...]:

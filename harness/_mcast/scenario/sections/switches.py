@@ -23,6 +23,8 @@ MAX_SWITCHES = 9999
 """The maximum number of switches. A port's MAC address has four decimal digits for the switch number."""
 MAX_PORTS = 9999
 """The highest port number on a switch. A port's MAC address can hold at most four digits of the number."""
+_PER_VLAN_KEYS = frozenset({"static_groups"})
+"""The settings that may differ per VLAN even on a Linux bridge whose VLANs share their snooping state."""
 _MAX_NAMED_PORTS = 5000
 _LINES = "The configuration line (alder.cfg:12) of each key, which reports cite."
 
@@ -245,6 +247,14 @@ class SwitchSettings(SnoopingSettings):
         ),
     )
 
+    @property
+    def context_keys(self) -> list[str]:
+        """The given keys that a Linux bridge can set for one VLAN only with ``vlan_snooping: on``."""
+        given = self.model_fields_set - _PER_VLAN_KEYS
+        if self.mld is not None and self.mld.model_fields_set <= _PER_VLAN_KEYS:
+            given -= {"mld"}
+        return [key for key in SwitchSettings.model_fields if key in given and getattr(self, key) is not None]
+
 
 class Vlan(SwitchSettings):
     """One VLAN of a switch. Its settings override the switch-wide settings."""
@@ -336,8 +346,8 @@ class Switch(SwitchSettings):
     vlan_snooping: OnOff | None = Field(
         None,
         description=(
-            "If on, each VLAN of a Linux bridge snoops independently. This is also the behaviour if the "
-            "key is omitted. If off, which is the kernel's default, all VLANs share one querier state."
+            "If on, each VLAN of a Linux bridge snoops independently. If off, all VLANs share one querier "
+            "state. Defaults to off, as in the kernel, unless a VLAN has its own snooping settings."
         ),
     )
     vlan_aware: OnOff = Field(
@@ -411,6 +421,17 @@ class Switch(SwitchSettings):
         if self.vlan_snooping and not self.vlan_aware:
             raise ValueError('"vlan_snooping: on" requires a VLAN-aware bridge; remove "vlan_aware: off"')
         return self
+
+    @property
+    def shares_querier(self) -> bool:
+        """Whether all VLANs share one querier state, which is the default of a Linux bridge.
+
+        A snooping setting for a single VLAN implies ``vlan_snooping: on``.
+        """
+        if self.vlan_snooping is not None or not self.vlan_aware:
+            return not self.vlan_snooping
+        vlans = (self.vlans or {}).values()
+        return self.profile == "linux-bridge" and not any(vlan.context_keys for vlan in vlans)
 
     @property
     def is_software_bridge(self) -> bool:

@@ -27,9 +27,22 @@ def flags(plan):
     return {config.vlan_snooping for switch in plan.switches for config in switch.behaviour.values()}
 
 
-def test_only_a_bridge_with_vlans_and_the_setting_shares_its_state(tmp_path):
-    assert flags(plan_of(tmp_path, SHARED)) == {False}
-    assert flags(plan_of(tmp_path, "vlans: [10, 20]")) == {True}
+@pytest.mark.parametrize(
+    ("bridge", "snoops_per_vlan"),
+    [
+        (SHARED, False),
+        ("vlans: [10, 20]", False),
+        ("vlans: {10: {name: guests}, 20: {}}, querier: on", False),
+        ("vlans: [10, 20], vlan_snooping: on", True),
+        ("vlans: {10: {querier: on}, 20: {}}", True),
+        ("vlans: [10, 20], profile: class-c", True),
+    ],
+)
+def test_linux_bridge_shares_its_state_by_default(tmp_path, bridge, snoops_per_vlan):
+    assert flags(plan_of(tmp_path, bridge, kind="switches")) == {snoops_per_vlan}
+
+
+def test_bridge_without_vlans_shares_no_state(tmp_path):
     assert flags(plan_of(tmp_path, "vlan_snooping: off", vlan="")) == {True}
 
 
@@ -75,7 +88,11 @@ def test_one_vlan_can_have_a_querier_once_vlan_snooping_is_on(tmp_path):
         (SHARED, "start_querier: br.20", "this step cannot be applied to one VLAN"),
         (SHARED, "restart_switch: br.20", "this step cannot be applied to one VLAN"),
         (SHARED, "set: {switch: br.20, vlan_snooping: on}", "applies to the whole bridge"),
-        ("vlans: [20]", "set: {switch: br, vlan_snooping: off}", 'starts with "vlan_snooping: off"'),
+        (
+            "vlans: [20], vlan_snooping: on",
+            "set: {switch: br, vlan_snooping: off}",
+            'starts with "vlan_snooping: off"',
+        ),
     ],
 )
 def test_settings_that_the_kernel_would_not_apply_are_errors(tmp_path, bridge, step, message):

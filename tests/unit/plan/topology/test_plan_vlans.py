@@ -400,8 +400,9 @@ def test_non_numeric_vlan_suffix_is_unknown_switch(tmp_path: Path) -> None:
 
 def test_subnet_too_small_for_vlans_is_rejected(tmp_path: Path) -> None:
     ids = ", ".join(map(str, range(1, 301)))
+    switch = f"{{profile: class-c, vlans: [{ids}]}}"
     nodes = "nodes: {n: {count: 600, on: sw1.7}}"
-    text = f"network: {{subnet: 10.0.0.0/22, switches: {{sw1: {{vlans: [{ids}]}}}}, {nodes}}}\n"
+    text = f"network: {{subnet: 10.0.0.0/22, switches: {{sw1: {switch}}}, {nodes}}}\n"
     (message,) = complaints(tmp_path, text)
     assert message.endswith(
         "the subnet 10.0.0.0/22 is too small for the number of devices: nodes 600, routers 0, switches "
