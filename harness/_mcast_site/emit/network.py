@@ -142,7 +142,10 @@ def _changed_switch(
     custom: Profile | None,
 ) -> DeviceCommands | None:
     """Return the commands for one switch, or None if it does not change."""
-    is_split = old.vlan_snooping is False and new.vlan_snooping is True
+    if old.vlan_snooping is None and new.vlan_snooping is None and not new.shares_querier:
+        old = old.model_copy(update={"vlan_snooping": True})  # the commands for one VLAN enable the option
+    is_shared = old.vlan_snooping is False or (bool(old.vlans) and old.shares_querier)
+    is_split = is_shared and new.vlan_snooping is True
     compared = new.model_copy(update={"vlan_snooping": False}) if is_split else new
     then, now = _all_settings(before, name, old), _all_settings(after, name, compared)
     now |= {ScenarioSetting(key="vlan_snooping"): True} if is_split else {}
@@ -204,7 +207,7 @@ def _part(
         platform,
         with_port_names(before, network, name, switch),
         with_port_names(after, network, name, switch),
-        vlans=() if switch.vlan_snooping is False else tuple(vlans),
+        vlans=() if switch.shares_querier else tuple(vlans),
         names=names,
         subnet=_subnet(network) if len(vlans) <= 1 else None,
         bridge=bridge_name(network, name),
@@ -230,7 +233,7 @@ def _has_address(switch: Switch, number: int) -> bool:
 
 def _platform_of(switch: Switch, profile: str = "") -> Platform | None:
     return data.platform_for_profile(
-        profile or switch.profile, vlans=bool(switch.vlans) and switch.vlan_snooping is not False
+        profile or switch.profile, vlans=bool(switch.vlans) and not switch.shares_querier
     )
 
 

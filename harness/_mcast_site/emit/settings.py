@@ -48,7 +48,7 @@ def settings_of(switch: Switch, mtu: int | None = None) -> Settings:
     for name, port in switch.ports.items():
         if port.mtu is not None:
             found[ScenarioSetting(key="mtu", port=name)] = port.mtu
-    if switch.vlans is None or switch.vlan_snooping is False:
+    if switch.vlans is None or switch.shares_querier:
         found |= _of_domain((switch,), None, is_one=switch.count is None)
         return found
     if switch.snooping is not None and not any(vlan.snooping is not None for vlan in switch.vlans.values()):

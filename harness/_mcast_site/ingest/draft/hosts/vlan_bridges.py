@@ -168,7 +168,8 @@ def _inside_one_vlan(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBri
     settings = _multicast_settings(node, path, bridge, uplink)
     port: _Entry = {}
     if is_tagged:
-        settings["vlans"] = {str(node.vlan): {}}
+        # The VLAN interface also tags the bridge's queries, as per-VLAN snooping does.
+        settings |= {"vlan_snooping": True, "vlans": {str(node.vlan): {}}}
         port = vlan_keys(Port(name=uplink, mode="trunk", allowed=str(node.vlan)))
     settings["ports"] = {uplink: port | _lines(path, bridge, uplink, port)}
     moved = replace(node, vlan=node.vlan if is_tagged else None, tagged=False)
