@@ -26,7 +26,7 @@ KERNEL_CASES = {
     "link change restarts the queries of other VLANs": """
         duration: 120s
         network:
-          switches: {br0: {querier: on, vlans: [10, 20]}}
+          switches: {br0: {querier: on, vlans: [10, 20], vlan_snooping: on}}
           nodes: {other: {on: br0.10}, src: {on: br0.20}, rx: {on: br0.20}}
         traffic: {feed: {group: "ff15::7", senders: src, receivers: rx}}
         timeline: [{at: 60s, link_down: other}]
@@ -93,7 +93,7 @@ KERNEL_CASES = {
     "sources and VLANs share the table limit": """
         duration: 40s
         network:
-          switches: {br0: {querier: {version: 3}, vlans: [10, 20], most_groups: 4}}
+          switches: {br0: {querier: {version: 3}, vlans: [10, 20], vlan_snooping: on, most_groups: 4}}
           nodes:
             a: {count: 2, on: br0.10}
             b: {on: br0.10}

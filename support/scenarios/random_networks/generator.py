@@ -180,6 +180,8 @@ def _draw_switch(chance: Random, network: Network, *, genuine: bool) -> dict[str
     is_genuine = profile in GENUINE and "emulated" not in settings
     if network.vlans:
         settings["vlans"] = list(network.vlans)
+        if profile == "linux-bridge":  # the steps treat each VLAN as a separate switch
+            settings["vlan_snooping"] = "on"
     if likely(chance, 0.85):
         settings["snooping"] = "on" if likely(chance, 0.85) else "off"
     if profile.startswith("vmware") or likely(chance, 0.7):

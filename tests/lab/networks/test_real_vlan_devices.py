@@ -70,6 +70,16 @@ def test_a_querier_in_one_vlan_stops_another_until_vlan_snooping_is_enabled(tmp_
     assert groups == {bytes((239, 192, 0, 2))}
 
 
+@pytest.mark.lab
+@pytest.mark.usefixtures("kernel")
+def test_bridge_that_omits_vlan_snooping_has_the_default_of_the_kernel(tmp_path):
+    rest = "expect: [{deliver: cluster, from: 275s, result: none}, {deliver: office, result: all}]\n"
+    outcome = run_both(
+        tmp_path, HYPERVISORS.replace("      vlan_snooping: off\n", "") + rest, backend="virtual"
+    )
+    assert outcome.remarks[0].startswith("real Linux bridges with VLANs: br1, br2")
+
+
 def remarks(tmp_path, monkeypatch, rest="", *, supported=True, possible=True):
     monkeypatch.setattr(layers, "_can_create", lambda _: supported)
     path = tmp_path / "choice.scenario.yaml"

@@ -206,6 +206,13 @@ def test_host_bridges_behave_as_on_a_real_kernel(files, works):
     assert delivers() is works
 
 
+def test_bridge_on_a_vlan_interface_keeps_its_querier_state_in_that_vlan():
+    imported(**site(PER_VLAN, OWN_QUERIER))
+    (plan,) = build_all(SCENARIO)
+    bridges = [switch for switch in plan.switches if switch.chassis == "n1-vmbr0"]
+    assert [(bridge.vlan, bridge.querier_group) for bridge in bridges] == [(44, "")]
+
+
 def test_equivalent_vlans_are_grouped_without_losing_the_querier():
     scenario = imported(**site(AWARE, queriers=[77, 78], vlans=range(1, 101)))
     assert list(scenario["network"]["switches"]["core"]["vlans"]) == ["1", "2", "44", "77"]

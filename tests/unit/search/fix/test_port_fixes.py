@@ -95,9 +95,10 @@ def test_a_port_name_cannot_add_a_command(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_querier_that_stops_another_vlan_is_rejected(tmp_path):
+@pytest.mark.parametrize("omitted", ["", ", vlan_snooping: off"], ids=["stated", "default"])
+def test_a_querier_that_stops_another_vlan_is_rejected(tmp_path, omitted):
     path = tmp_path / "site.scenario.yaml"
-    path.write_text(SHARED_STATE, encoding="utf-8")
+    path.write_text(SHARED_STATE.replace(omitted, ""), encoding="utf-8")
     result, commands = best_fix(path)
     querier = "enable a querier on sw1 in VLAN 20"
     assert ([move.text for move in result.rejected[0].moves], result.rejected[0].harmed_vlans) == (
