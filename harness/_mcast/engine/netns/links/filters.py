@@ -12,7 +12,7 @@ from itertools import count, product
 from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
 from _mcast.net.wire.ipv6 import PROTOCOL_FRAGMENT
 from _mcast.plan.types.filtering import LinkFilter, link_filters
-from _mcast.plan.types.filters import FilterRule, SwitchFilter
+from _mcast.plan.types.filters import FilterKind, FilterRule, SwitchFilter
 from _mcast.plan.types.model import End, Plan
 from ..linux import error_hints, matches, nft
 from ..linux.messages import name_field
@@ -54,6 +54,18 @@ _LATER_FRAGMENT: dict[int, Rule] = {
     4: (*matches.IPV4, *_FRAGMENT_OFFSET, _NOT_ZERO),
     6: (*matches.IPV6, *_FRAGMENT_HEADER, nft.payload((42, 2)), nft.mask(b"\xff\xf8"), _NOT_ZERO),
 }
+_MORE_FRAGMENTS: dict[int, Rule] = {
+    4: (*matches.IPV4, nft.payload((6, 2)), nft.mask(b"\x20\x00"), _NOT_ZERO),
+    6: (*matches.IPV6, *_FRAGMENT_HEADER),
+}
+_DATAGRAM_KEY: dict[int, Rule] = {
+    4: (nft.payload((12, 8)), nft.payload((4, 2), nft.Regs.NFT_REG32_02)),
+    6: (nft.payload((16, 8)), nft.payload((44, 4), nft.Regs.NFT_REG32_02)),
+}
+"""Loads the identification of a fragment, after both IPv4 addresses or the end of the IPv6 source address."""
+_DATAGRAM_KEY_BYTES = 12
+_DROPPED_DATAGRAM_S = 5
+"""The time for which a dropped datagram is remembered. Its identification is not reused so soon."""
 
 
 class InstalledTables:
@@ -191,10 +203,36 @@ class FilterTable:
     def _attach_filter(
         self, selection: Rule, item: SwitchFilter, hook: Hook, device: str | None = None
     ) -> None:
+        tests_ports = any(part.field in _TRANSPORT for rule in item.rules for part in rule.conditions)
+        reassembles = item.kind is FilterKind.FIREWALL and tests_ports and not item.fragment_rules
+        if reassembles and id(item.rules) not in self._chains:
+            self._add_reassembling_chain(item.rules)
         later = list(_LATER_FRAGMENT.values()) if item.fragment_rules else []
         self.attach([selection], item.rules, hook, device, exempt=later)
         if later:
             self.attach([(*selection, *match) for match in later], item.fragment_rules, hook, device)
+
+    def _add_reassembling_chain(self, rules: Sequence[FilterRule]) -> None:
+        """Add a chain in which the later fragments of a datagram are dropped with the first.
+
+        A bridge that tracks connections reassembles a datagram, but this hook sees single fragments.
+        """
+        number = len(self.messages)
+        kind = nft.SetKind(name=f"lost{number}", key_length=_DATAGRAM_KEY_BYTES, key_type=0, is_dynamic=True)
+        self.messages.append(nft.new_set(self._family, self._name, number, kind))
+        remember, is_lost = nft.add_to_set(kind.name, _DROPPED_DATAGRAM_S), nft.in_set(kind.name)
+        drops = [(*_MORE_FRAGMENTS[version], *key, remember) for version, key in _DATAGRAM_KEY.items()]
+        dropped = (nft.go_to(self._new_chain(f"drop{number}", (*drops, self._dropped))),)
+        checks = [
+            (*_LATER_FRAGMENT[version], *key, is_lost, *dropped) for version, key in _DATAGRAM_KEY.items()
+        ]
+        encoded = (part for rule in rules for part in _encode(rule, dropped))
+        self._chains[id(rules)] = self._new_chain(f"rules{len(self._chains)}", (*checks, *encoded))
+
+    def _new_chain(self, name: str, rules: Iterable[Rule]) -> str:
+        self.messages.append(nft.new_chain(self._family, self._name, name))
+        self._append(name, rules)
+        return name
 
     def lookup(self, keys: frozenset[bytes], *, names: bool = False) -> Expression:
         """Return an expression that matches the given addresses of one family, or interface ``names``."""
@@ -217,9 +255,8 @@ class FilterTable:
     ) -> None:
         """Apply ``rules`` to the frames at a hook that match one of ``selections`` and none of ``exempt``."""
         if id(rules) not in self._chains:
-            name = self._chains[id(rules)] = f"rules{len(self._chains)}"
-            self.messages.append(nft.new_chain(self._family, self._name, name))
-            self._append(name, (encoded for rule in rules for encoded in _encode(rule, self._dropped)))
+            encoded = (part for rule in rules for part in _encode(rule, self._dropped))
+            self._chains[id(rules)] = self._new_chain(f"rules{len(self._chains)}", encoded)
         base = f"hook{len(self.messages)}"
         self.messages.append(nft.new_chain(self._family, self._name, base, hook, _PRIORITY, device))
         self._append(base, ((*condition, *_ACCEPT) for condition in exempt))

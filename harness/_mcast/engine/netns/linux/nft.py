@@ -34,6 +34,9 @@ _BYTEORDER_HTON = 1
 _NG_RANDOM = 1
 _LOOKUP_INVERTED = 1
 _LIMIT_INVERTED = 1
+_DYNSET_UPDATE = 1
+_SET_DYNAMIC = 0x30
+"""NFT_SET_TIMEOUT and NFT_SET_EVAL."""
 _HOUR_S = 3600
 _ELEMENTS_A_MESSAGE = 1000
 """The maximum number of nftables set elements in one netlink message.
@@ -67,6 +70,7 @@ class Regs(IntEnum):
     NFT_REG_1 = 1
     NFT_REG_2 = 2
     NFT_REG_3 = 3
+    NFT_REG32_02 = 10
     NFT_REG32_05 = 13
 
 
@@ -110,13 +114,14 @@ class Hook(IntEnum):
 class SetKind:
     """The definition of an nftables set.
 
-    ``key_type`` and ``byte_order`` affect only how nft(8) prints the keys.
+    ``key_type`` and ``byte_order`` affect only how nft(8) prints the keys. Rules can add to a dynamic set.
     """
 
     name: str
     key_length: int
     key_type: int
     byte_order: int = 0
+    is_dynamic: bool = False
 
 
 class Base(IntEnum):
@@ -217,6 +222,12 @@ def in_set(name: str, *, inverted: bool = False) -> Expression:
     """
     flags = _LOOKUP_INVERTED if inverted else None
     return expression("lookup", name, Regs.NFT_REG_1, None, None, flags)
+
+
+def add_to_set(name: str, timeout_s: int) -> Expression:
+    """Return an nftables expression that adds the key that starts at register 1 to a dynamic set."""
+    timeout = struct.pack(">Q", timeout_s * 1000)
+    return expression("dynset", name, None, _DYNSET_UPDATE, Regs.NFT_REG_1, None, timeout)
 
 
 def faster_than(rate_per_s: float, burst: int) -> Expression:
@@ -330,7 +341,7 @@ def new_set(family: int, table: str, number: int, kind: SetKind) -> bytes:
     """Return the message that creates a set. ``number`` identifies the set within the transaction."""
     # Only nft(8) reads the last attribute, to print elements. It holds the byte order as a TLV.
     printed = struct.pack("=BBI", 0, 4, kind.byte_order)
-    key = 0, kind.key_type, kind.key_length
+    key = _SET_DYNAMIC if kind.is_dynamic else 0, kind.key_type, kind.key_length
     body = attributes(table, kind.name, *key, *(None,) * 4, number, None, None, printed)
     return message(_Message.NEW_SET, family, body, NLM_F_CREATE | NLM_F_EXCL)
 
