@@ -241,7 +241,7 @@ class AssumptionCode(StrEnum):
     FIX_SIDE_EFFECT = "fix-side-effect", AssumptionKind.STAND_IN
     """A fix has an effect that the simulation cannot verify."""
     KERNEL_VERSION = "kernel-version", AssumptionKind.STAND_IN
-    """A pass depends on the kernel of the Linux bridge ``switch``, and fails on an older kernel."""
+    """A pass depends on the kernel version of the Linux bridge ``switch``, or of ``node``."""
     COROSYNC_VERSION = "corosync-version", AssumptionKind.STAND_IN
     """The ``site`` runs another version of corosync than the ``lab``. ``subject`` names a known difference:
     "ping-timeout", "token-default" or "kronosnet".

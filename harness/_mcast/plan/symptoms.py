@@ -86,12 +86,13 @@ def find_symptoms(fault: Plan) -> list[Part]:
     They count if the fault states no other harm.
     """
     parts = [part for expectation in fault.expectations for part in split_by_host(expectation, fault)]
-    harms = [part for part in parts if _states_harm(part, fault)]
+    harms = [part for part in parts if states_harm(part, fault)]
     neutral = ExpectTables | ExpectQueries | ExpectProgram
     return harms or [part for part in parts if isinstance(part.expectation, neutral)]
 
 
-def _states_harm(part: Part, plan: Plan) -> bool:  # noqa: PLR0911  one return per kind of expectation
+def states_harm(part: Part, plan: Plan) -> bool:  # noqa: PLR0911  one return per kind of expectation
+    """Return whether a part of an expectation requires a harm, such as a loss or an outage."""
     expectation = part.expectation
     match expectation:
         case ExpectCluster():

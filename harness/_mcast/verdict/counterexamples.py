@@ -39,7 +39,7 @@ SUBJECT_PARAMETERS = {
     Code.UNNAMED_REMOVAL: ("key",),
     Code.REDUCED_TRAFFIC: ("traffic",),
     Code.RANDOM_OUTCOME: ("traffic",),
-    Code.KERNEL_VERSION: ("switch",),
+    Code.KERNEL_VERSION: ("switch", "node"),
     Code.PROFILE_VALUE: ("profile", "setting"),
     Code.BUILT_IN_PROGRAM: ("traffic", "subject"),
 }

@@ -172,6 +172,7 @@ TRACKING = ["-A INPUT -m conntrack --ctstate NEW -j ACCEPT"]
         (4, [*ONLY_PORT, *TRACKING], [True, True]),
         (6, [*ONLY_PORT, *TRACKING], [True, True]),
         (4, [*DROP_PORT, *TRACKING], [False, False]),
+        (6, [*DROP_PORT, *TRACKING], [False, False]),
     ],
 )
 def test_fragments_match_br_netfilter(bridge, tmp_path, version, lines, expected):
@@ -182,6 +183,23 @@ def test_fragments_match_br_netfilter(bridge, tmp_path, version, lines, expected
     filters = planned_filters(tmp_path, firewall)
     for later, passes in zip((False, True), expected, strict=True):
         assert any(dropping_rule_of(item, packet, later=later) for item in filters) is not passes
+
+
+@pytest.mark.parametrize("rule", ["udp dport != 5405 drop", "udp dport 0-1023 drop", "udp dport 5405 drop"])
+def test_nft_rules_for_fragments_match_br_netfilter(bridge, tmp_path, rule):
+    def firewall(text):
+        return {"nft": f"table inet t {{\nchain f {{\ntype filter hook forward priority 0;\n{text}\n}}\n}}\n"}
+
+    packet = udp_packet(
+        ip_address("10.0.0.1"), ip_address("239.192.0.1"), 5405, 8, packet_sizes(2000, 1500, 4)
+    )
+    is_older_kernel = not bridge.forwarded_fragments(firewall("udp dport 0 drop"), packet)[1]
+    (item,) = (
+        item for item in planned_filters(tmp_path, firewall(rule)) if item.rules[0].conditions[0].holds(4)
+    )
+    later = (item.older_fragment_rules if is_older_kernel else ()) or item.fragment_rules
+    expected = [not dropping_rule(each, packet) for each in (item.rules, later)]
+    assert bridge.forwarded_fragments(firewall(rule), packet) == expected
 
 
 def rules(version):

@@ -405,7 +405,7 @@ def test_iptables_rules_see_fragments_before_reassembly(stage, text):
 
 @pytest.fixture(scope="module")
 def finds_ports_in_later_fragments(stage):
-    """Whether nft does so in this kernel, as in the evaluator: see docs/internals/kernel-quirks.md."""
+    """Whether nft does so in this kernel, as on Linux 6.1 to 6.18: see docs/internals/kernel-quirks.md."""
     stage.set_rules(read_rules("nft", in_chain("udp dport 0 drop", hook="prerouting")))
     return not stage.passed_in_pieces(IN_PIECES[0])
 
@@ -429,7 +429,6 @@ def test_evaluator_matches_nft_for_fragments(stage, finds_ports_in_later_fragmen
     commands = read_rules("nft", in_chain(rule, hook=hook))
     stage.set_rules(commands)
     evaluator = HostFirewall.of(commands, ADDRESSES)
-    first_decides = "port" in rule and not finds_ports_in_later_fragments
     for packet in IN_PIECES:
-        ruled = replace(packet, fragments=()) if first_decides else packet
+        ruled = replace(packet, on_older_kernel=finds_ports_in_later_fragments)
         assert stage.passed_in_pieces(packet) is evaluator.evaluate(Direction.IN, ruled).passes, packet

@@ -96,6 +96,39 @@ def test_bulk_flow_that_delivers_nothing_withholds_the_pass(run, protocol, steps
     assert [item.parameter("key") for item in outcome.counterexamples] == keys
 
 
+BLOCKED = "{at: 1s, partition: {between: [n2, n3]}}"
+LATER = "{deliver: feed, from: 2s, result: all}"
+
+
+@pytest.mark.usefixtures("kernel")
+@pytest.mark.parametrize(
+    ("flow", "steps", "expect", "is_withheld"),
+    [
+        pytest.param("tcp", BLOCKED, LATER, True, id="blocked-tcp"),
+        pytest.param("udp", BLOCKED, LATER, True, id="blocked-udp"),
+        pytest.param(
+            "udp", BLOCKED, "{deliver: feed, result: all}", True, id="blocked-in-most-of-the-window"
+        ),
+        pytest.param("tcp", "{at: 1s, silence: {from: n2, to: sw1}}", LATER, True, id="no-acknowledgements"),
+        pytest.param("udp", BLOCKED, "{deliver: feed, until: 1s, result: all}", False, id="earlier-window"),
+        pytest.param("udp, stop: 1s", BLOCKED, LATER, False, id="planned-stop"),
+        pytest.param("udp", "{at: 1s, shutdown: n3}", LATER, False, id="sender-shut-down"),
+        pytest.param("udp", "{at: 1s, link_down: n3}", LATER, False, id="sender-unplugged"),
+        pytest.param("tcp", "{at: 1s, impair: {node: n3, rate: 10kbit/s}}", LATER, False, id="limited-tcp"),
+        pytest.param("udp", "{at: 1s, impair: {node: n3, rate: 10kbit/s}}", LATER, False, id="limited-udp"),
+        pytest.param(
+            "udp", "{at: 1s, silence: {from: sw1, to: n2}}", LATER.replace("all", "none"), False, id="symptom"
+        ),
+    ],
+)
+def test_bulk_flow_that_is_blocked_midway_withholds_the_pass(run, flow, steps, expect, is_withheld):
+    traffic = f"feed: {{group: 239.1.1.1, {FEED}, dscp: ef}}, backup: {{bulk: {flow}, from: n3, to: n2}}"
+    impair = "rate: 1Mbit/s, queue: 15000, priority: ef"
+    outcome, _ = run("virtual", steps, expect, end_s=5, impair=impair, traffic=traffic)
+    assert outcome.status is Status.PASSED
+    assert ("traffic.backup" in [item.parameter("key") for item in outcome.counterexamples]) is is_withheld
+
+
 @pytest.mark.usefixtures("kernel")
 def test_tcp_flow_resumes_after_crashes_and_pauses(run):
     steps = (

@@ -1,4 +1,4 @@
-"""A test lists the unverified default that decides whether a program's PIM hellos create a router port."""
+"""The unverified default that decides whether a program's PIM hellos create a router port."""
 
 import sys
 
@@ -32,3 +32,54 @@ def test_hello_of_a_program_adds_the_assumption_about_router_ports(tmp_path):
         assert not is_assumed()
         lab.nodes["n1"].run(sys.executable, "-c", SEND_HELLO)
         assert lab.wait_until(is_assumed, within=30)
+
+
+ROUTED = """\
+scenario: Only its PIM hellos attract a stream to a router
+network:
+  switches: {{left: {{snooping: on, {switch}}}, right: {{profile: unmanaged}}}}
+  nodes:
+    sender: {{on: left, address: 10.1.0.10/24}}
+    receiver: {{on: right, address: 10.2.0.10/24}}
+  routers:
+    r1:
+      querier: {querier}
+      routes: on
+      forwarding: static
+      nics: {{eth0: {{on: left, address: 10.1.0.1/24}}, eth1: {{on: right, address: 10.2.0.1/24}}}}
+"""
+HELLO_ON_ETH0 = SEND_HELLO.replace(
+    "sender.sendto", 'sender.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"eth0")\nsender.sendto'
+)
+SEND_DATA = """
+import socket, time
+sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+sender.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_TTL, {ttl})
+for _ in range(3):
+    time.sleep(1)
+    sender.sendto(b"tick", ("239.1.2.3", 7000))
+"""
+
+
+@pytest.mark.usefixtures("kernel")
+@pytest.mark.parametrize(
+    ("switch", "querier", "ttl", "is_withheld"),
+    [
+        pytest.param("profile: netiron", "off", 8, True, id="only-hellos"),
+        pytest.param("profile: netiron", "off", 1, False, id="not-routed"),
+        pytest.param("profile: netiron", "on", 8, False, id="queries"),
+        pytest.param("profile: netiron, router_ports: r1.eth0", "off", 8, False, id="static-port"),
+        pytest.param("profile: netiron, unregistered: flood", "off", 8, False, id="flooded"),
+        pytest.param("profile: netiron, learn_router_from_pim: on", "off", 8, False, id="stated"),
+        pytest.param("profile: cisco-catalyst, querier: on", "off", 8, False, id="documented"),
+    ],
+)
+def test_routing_that_needs_an_undocumented_router_port_is_withheld(
+    tmp_path, switch, querier, ttl, is_withheld
+):
+    (tmp_path / "a.scenario.yaml").write_text(ROUTED.format(switch=switch, querier=querier))
+    with open_lab("a.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
+        lab.routers["r1"].run(sys.executable, "-S", "-c", HELLO_ON_ETH0)
+        lab.nodes["sender"].run(sys.executable, "-S", "-c", SEND_DATA.format(ttl=ttl))
+        settings = [item.parameter("setting") for item in lab.counterexamples]
+        assert settings == (["learn_router_from_pim"] if is_withheld else [])

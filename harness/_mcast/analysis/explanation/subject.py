@@ -176,7 +176,9 @@ class TracedDatagram:
             state=state,
             protocol=stream.protocol,
         )
-        return replace(packet, message_type=self.message_type)
+        started = self.network.history.started
+        is_older = started is not None and started.kernel.startswith(("5.", "6."))
+        return replace(packet, message_type=self.message_type, on_older_kernel=is_older)
 
     @property
     def frames(self) -> Frames:

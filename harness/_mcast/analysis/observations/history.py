@@ -102,7 +102,7 @@ class History:
         """The changes of each reassembly memory, keyed by host and IP version."""
         self.boot_errors: list[BootError] = []
         self.userspace_routers: list[str] = []
-        self.idle_bulk_flows: list[str] = []
+        self.idle_bulk_flows: list[IdleBulkFlow] = []
         self.pim_hellos: list[PimSeen] = []
         self.host_checks: dict[tuple[int | str, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed like ``Passage.key``."""
@@ -162,7 +162,7 @@ class History:
                 case QueueLoad():
                     self.queue_loads.append(record)
                 case IdleBulkFlow():
-                    self.idle_bulk_flows.append(record.name)
+                    self.idle_bulk_flows.append(record)
                 case ReassemblyState():
                     self.reassembly.setdefault((record.host, record.version), []).append(record)
                 case ConnectionsProbed() | NeighbourFault():

@@ -509,10 +509,14 @@ class QueueLoad:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class IdleBulkFlow:
-    """A record that the bulk flow ``name`` has ended without delivering any data."""
+    """The bulk flow ``name`` delivered no data from ``from_s`` to ``at_s``, although both nodes were running.
+
+    ``from_s`` is absent if the flow has ended without delivering any data at all.
+    """
 
     at_s: float
     name: str
+    from_s: float | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

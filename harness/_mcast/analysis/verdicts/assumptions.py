@@ -35,7 +35,6 @@ from _mcast.plan.types.model import (
     Subject,
 )
 from _mcast.plan.types.tools import PlanTool
-from _mcast.verdict.counterexamples import as_counterexample
 lazy from _mcast.net.protocols.totem.effects import GatherReason
 lazy from _mcast.plan.router_rules import has_only_rules
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
@@ -52,6 +51,9 @@ from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
+lazy from .bulk_flows import idle_flow_assumptions
+lazy from .defaults.pim_hellos import with_pim_evidence
+lazy from .filters.later_fragments import fragment_assumptions
 lazy from .races.cluster_races import ClusterRaces
 
 _TOKEN_RETRANSMITS = 4.2
@@ -88,8 +90,18 @@ class Selector:
             tool = _tool_of(self._plan, verdict.expectation)
             found += tuple(static_route_assumptions(self._history, verdict.expectation, tool))
             found += tuple(neighbour_expiry_assumptions(self._history, verdict.expectation))
-            found += tuple(self._idle_bulk_flows())
+            found += tuple(self._counterexamples_of_traffic(verdict.expectation, tool))
         return replace(verdict, assumptions=found)
+
+    def _counterexamples_of_traffic(
+        self, expectation: Expectation, tool: PlanTool | None
+    ) -> Iterator[Assumption]:
+        """Yield the findings about idle bulk flows, and about fragments that kernels filter differently."""
+        if self._plan.bulk:
+            from_s = _evaluated(self._history, expectation).from_s
+            yield from idle_flow_assumptions(self._history, expectation, from_s)
+        if self._may_use_nft:
+            yield from fragment_assumptions(self._plan, expectation, tool)
 
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
         """Yield an assumption for each random value or race that could reverse a verdict."""
@@ -130,7 +142,10 @@ class Selector:
                 and self._holds(item.condition, tool, expectation)
             )
 
-        selected = [item.assumption for item in candidates if holds(item)]
+        held = [item for item in candidates if holds(item)]
+        selected = [item.assumption for item in held]
+        if self._history.pim_hellos:
+            selected = with_pim_evidence(self._history, held, evaluated.until_s)
         if isinstance(expectation, ExpectProgram):
             selected += program_route_assumptions(self._history, expectation.until_s)
         if tool is not None and (self._is_predicted or tool.made is not Made.SYSTEM):
@@ -157,17 +172,6 @@ class Selector:
             yield AssumptionCode.BOOT_ERROR.assumption(
                 file=str(self._plan.file), reason=error.describe(), node=error.host, subject=error.unit
             )
-
-    def _idle_bulk_flows(self) -> Iterator[Assumption]:
-        """Yield a counterexample for each bulk flow that may not have loaded its path."""
-        for name in self._history.idle_bulk_flows:
-            reason = (
-                f"the bulk flow {name} delivered no data, so the run may not have tested any congestion; "
-                "check the firewalls and links on its path"
-            )
-            code = AssumptionCode.SCENARIO_WARNING
-            finding = code.assumption(file=str(self._plan.file), reason=reason, key=f"traffic.{name}")
-            yield as_counterexample(finding)
 
     def _incomplete_signals(self, until_s: float) -> Iterator[Assumption]:
         """Yield an assumption for each killed or paused program whose daemons may have kept running."""
@@ -230,6 +234,13 @@ class Selector:
         if (evaluated, protocol) not in self._domains:
             self._domains[evaluated, protocol] = Domain(self._history, evaluated, Dialect[protocol.upper()])
         return self._domains[evaluated, protocol]
+
+    @cached_property
+    def _may_use_nft(self) -> bool:
+        plan = self._plan
+        if plan.linux_hosts or any(rule.tool == "nft" for host in plan.hosts for rule in host.firewall):
+            return True
+        return any(item.older_fragment_rules for switch in plan.switches_ever for item in switch.filters)
 
     @cached_property
     def _is_predicted(self) -> bool:

@@ -7,6 +7,7 @@ as forwarded.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from ipaddress import IPv4Network, IPv6Network
 from itertools import product
 
@@ -35,8 +36,9 @@ from ..types.filters import FilterKind, FilterRule, SwitchFilter
 from .firewall import read_firewall
 from .switch_entry import SwitchEntry
 
-_Chains = tuple[tuple[str, tuple[FilterRule, ...], tuple[FilterRule, ...]], ...]
-"""The base chains that drop bridged packets, each with its hook, its rules and its ``fragment_rules``."""
+_Chains = tuple[tuple[str, SwitchFilter], ...]
+"""The base chains that drop bridged packets, each with its hook, and as a filter without ports."""
+_ACCEPT = FilterRule(drops=False)
 
 
 def plan_bridge_firewalls(
@@ -140,18 +142,10 @@ class _Firewall:
                 egress=targets[0].label,
                 sources=(subnet, *senders),
             )
-            for hook, rules, fragment_rules in self._flatten(path):
+            for hook, chain in self._flatten(path):
                 exits = () if hook == "prerouting" else egress
                 if exits != ingress or len(ingress) > 1:
-                    item = SwitchFilter(
-                        kind=FilterKind.FIREWALL,
-                        ingress=ingress,
-                        egress=exits,
-                        rules=rules,
-                        fragment_rules=fragment_rules,
-                        line=self._line,
-                    )
-                    found[item] = None
+                    found[replace(chain, ingress=ingress, egress=exits, line=self._line)] = None
         yield from found
 
     def _is_host(self, port: Port) -> bool:
@@ -168,8 +162,8 @@ class _Firewall:
             return self._chains[path]
         new = Flattener(path)
         try:
-            self._chains[path] = self._base_chains(new)
-            replies = self._base_chains(Flattener(path, ConntrackState.ESTABLISHED))
+            self._chains[path] = self._base_chains(path, new)
+            replies = self._base_chains(path, Flattener(path, ConntrackState.ESTABLISHED))
         except TooManyRulesError:
             self._chains[path] = replies = ()
             self._assume("is too large to evaluate, and is assumed to accept all bridged packets")
@@ -181,19 +175,19 @@ class _Firewall:
             self._assume("tracks connections, but unicast replies are evaluated like new connections")
         return self._chains[path]
 
-    def _base_chains(self, flattener: Flattener) -> _Chains:
-        found = []
+    def _base_chains(self, path: BridgePath, flattener: Flattener) -> _Chains:
+        found, older_kernel = [], Flattener(path, on_older_kernel=True)
         for version, hook in product((4, 6), BRIDGED_HOOKS):
             for base, chains in self._ruleset.base_chains(version, hook):
                 rules = _filter_rules(flattener.flatten(version, base, chains))
-                later: tuple[FilterRule, ...] = ()
-                has_fragment_rules = distinguishes_fragments(self._ruleset, version)
-                if has_fragment_rules:
+                item = SwitchFilter(kind=FilterKind.FIREWALL, rules=rules)
+                if distinguishes_fragments(self._ruleset, version):
                     later = _filter_rules(flattener.flatten(version, base, chains, later=True))
-                if rules or later:
-                    found.append(
-                        (hook, rules, (*later, FilterRule(drops=False)) if has_fragment_rules else ())
-                    )
+                    older = _filter_rules(older_kernel.flatten(version, base, chains, later=True))
+                    unnamed = () if older == later else (*(replace(rule, text="") for rule in older), _ACCEPT)
+                    item = replace(item, fragment_rules=(*later, _ACCEPT), older_fragment_rules=unnamed)
+                if rules or item.fragment_rules[:-1] or item.older_fragment_rules:
+                    found.append((hook, item))
         return tuple(found)
 
     def _assume(self, predicate: str) -> None:

@@ -69,6 +69,8 @@ class SwitchFilter:
 
     Only a bridge firewall without connection tracking has them. The last rule accepts every fragment.
     """
+    older_fragment_rules: tuple[FilterRule, ...] = optional(())
+    """The ``fragment_rules`` on Linux 6.1 to 6.18, without their texts, if they differ."""
 
     def __str__(self) -> str:
         """Describe the filter, e.g. ``inbound ACL SERVERS on p1, p2``."""

@@ -28,6 +28,8 @@ _MAX_CATCH_UP = 4
 """The number of overdue writes that a flow makes up for. A longer burst could overflow a queue."""
 _READ_EVERY_S = 0.04
 _RECONNECT_S = 1.0
+_MIN_IDLE_S, _MIN_IDLE_FRAMES = 0.5, 10
+"""An interruption of a flow is recorded if it exceeds both this time and this number of offered frames."""
 _RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 _BUFFER = bytearray(1 << 20)
 
@@ -58,7 +60,12 @@ class BulkFlow:
         self._receiving: socket.socket | None = None
         self._stopped: set[str] = set()
         self._paused: set[str] = set()
+        self._interfaces = ({receiver.name}, {host.name for host in plan.interfaces_of(flow.sender)})
+        self._unplugged: set[str] = set()
         self._connect_s = self._read_s = 0.0
+        self._idle_from_s = flow.start_s
+        self._idle: dict[float, float] = {}
+        """The end of each interruption, keyed by its start."""
         self._received_bytes = 0
         self._has_ended = False
 
@@ -68,7 +75,11 @@ class BulkFlow:
         self._loop.call_at(self._clock.real(self._flow.stop_s), self.close)
 
     def follow(self, action: Action) -> None:
-        """Follow the power state of the flow's nodes. After a boot, the flow starts a new connection."""
+        """Follow the power and links of the flow's nodes. After a boot, the flow starts a new connection."""
+        if action.kind is ActionKind.LINK_DOWN:
+            self._unplugged.update(end.device for end in action.ends)
+        elif action.kind is ActionKind.LINK_UP:
+            self._unplugged.difference_update(end.device for end in action.ends)
         node = action.target
         if node not in {self._flow.sender, self._receiver}:
             return
@@ -95,9 +106,11 @@ class BulkFlow:
             self._phase = self._phases.pop(0)
             frames = BulkFrames(name=flow.name, scale=self._phase.scale, is_tcp=flow.is_tcp)
             self._relay.bulk[socket.IPPROTO_TCP if flow.is_tcp else socket.IPPROTO_UDP, flow.port] = frames
+        if self._stopped or self._paused or any(names <= self._unplugged for names in self._interfaces):
+            self._idle_from_s = due_s  # the timeline has stopped the flow deliberately
         if self._is_active(self._receiver) and (due_s >= self._read_s or self._listening is None):
             self._read_s = due_s + _READ_EVERY_S
-            self._read()
+            self._read(due_s)
         if self._is_active(flow.sender) and due_s >= self._connect_s:
             self._write(due_s)
         frames_per_s = self._phase.frames_per_s * FRAME_BITS / ((self._packet + 14) * 8)
@@ -139,7 +152,7 @@ class BulkFlow:
                 self._sending.close()
                 self._sending, self._connect_s = None, now_s + _RECONNECT_S
 
-    def _read(self) -> None:
+    def _read(self, now_s: float) -> None:
         if self._listening is None:
             self._listening = self._open(self._receiver)
             with suppress(OSError):  # A program uses the port, and the final remark reports the effect.
@@ -156,9 +169,12 @@ class BulkFlow:
         with suppress(OSError):
             while sock is not None and (size := sock.recv_into(_BUFFER, 0, socket.MSG_DONTWAIT)):
                 self._received_bytes += size * self._phase.scale
+                self._idle_from_s = now_s
+        if now_s - self._idle_from_s > max(_MIN_IDLE_S, _MIN_IDLE_FRAMES / self._phase.frames_per_s):
+            self._idle[self._idle_from_s] = now_s + _READ_EVERY_S
 
     def finish(self, emit: Emit) -> None:
-        """End the flow and record its throughput, which reveals a flow that never loaded its path."""
+        """End the flow and record its throughput, and the periods in which it delivered no data."""
         self.close()
         flow = self._flow
         rate = float(f"{self._received_bytes * 8 / (flow.stop_s - flow.start_s):.3g}")
@@ -166,6 +182,9 @@ class BulkFlow:
         emit(Remark(at_s=flow.stop_s, text=f"{flow.name} ({flow.description}) delivered {result}"))
         if not rate:
             emit(IdleBulkFlow(at_s=flow.stop_s, name=flow.name))
+            return
+        for from_s, until_s in self._idle.items():
+            emit(IdleBulkFlow(at_s=round(until_s, 6), name=flow.name, from_s=round(from_s, 6)))
 
     def close(self) -> None:
         """Stop sending, and close all sockets."""

@@ -118,11 +118,14 @@ class Flattener:
     the rules that match on a bridge port whose name is unknown.
     """
 
-    def __init__(self, path: BridgePath, state: ConntrackState | None = None) -> None:
+    def __init__(
+        self, path: BridgePath, state: ConntrackState | None = None, *, on_older_kernel: bool = False
+    ) -> None:
         self.skipped: dict[str, None] = {}
         self.guessed: dict[str, None] = {}
         self._path = path
         self._state = state
+        self._on_older_kernel = on_older_kernel
 
     def flatten(
         self, version: int, base: Chain, chains: dict[str, Chain], *, later: bool = False
@@ -216,6 +219,7 @@ class Flattener:
             message_type=_MLD_QUERY if protocol == ICMPV6 else None,
             state=self._state if protocol == UDP else None,
             fragments=(0, 0),  # flat rules cannot test the sizes
+            on_older_kernel=self._on_older_kernel,
         )
         sample = PacketState(Direction.IN, packet, ())
         sample.values[Field.IN_INTERFACE] = "" if base.hook == "postrouting" else self._path.bridge

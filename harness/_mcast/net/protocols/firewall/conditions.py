@@ -24,7 +24,7 @@ class Field(Enum):
     DESTINATION_PORT_BYTES = "bytes of the destination port"
     """The raw bytes at the offset of the destination port.
 
-    nft reads these bytes even from IP fragments that contain no port numbers (seen on Linux 6.18).
+    On Linux 6.1 to 6.18, nft reads these bytes even from IP fragments that contain no port numbers.
     """
     TCP_FLAGS = "TCP flags"
     MESSAGE_TYPE = "message type"

@@ -89,6 +89,8 @@ class Packet:
     interface: str = INTERFACE
     hop_by_hop: bool = False
     fragments: tuple[int, ...] = ()
+    on_older_kernel: bool = False
+    """Whether nft reads unrelated bytes as the ports of later fragments, as on Linux 6.1 to 6.18."""
     state: ConntrackState | None = None
     """The conntrack state of the packet. None selects the default state for a packet that is not a reply.
 

@@ -18,6 +18,8 @@ _FIRST_BYTES_OF_IPV6 = 0x6000
 _TRANSPORT_FIELDS = (
     Field.SOURCE_PORT,
     Field.DESTINATION_PORT,
+    Field.SOURCE_PORT_BYTES,
+    Field.DESTINATION_PORT_BYTES,
     Field.TCP_FLAGS,
     Field.MESSAGE_TYPE,
     Field.MESSAGE_CODE,
@@ -75,9 +77,9 @@ class PacketState:
     def fragment(self, number: int) -> PacketState:
         """Return the state of one IP fragment of the packet.
 
-        Each fragment has its own size, and only the first fragment has ports. In later IPv4 fragments, the
-        port offsets contain payload, which is zero in simulated datagrams. For IPv6, nft reads the first
-        bytes of the IP header, whose flow label is assumed to be 0.
+        Each fragment has its own size, and only the first fragment has ports. In later fragments, nft on an
+        older kernel reads the IPv4 payload, which is zero in simulated datagrams, or the first bytes of the
+        IPv6 header, whose flow label is assumed to be 0.
         """
         piece = copy(self)
         piece.values = self.values | {Field.LENGTH: self.fragments[number]}
@@ -85,6 +87,7 @@ class PacketState:
             piece.values[Field.NEXT_HEADER] = _FRAGMENT_HEADER
         if number:
             piece.values |= dict.fromkeys(_TRANSPORT_FIELDS)
+        if number and self._packet.on_older_kernel:
             first_bytes = 0 if self.values[Field.VERSION] == 4 else _FIRST_BYTES_OF_IPV6
             piece.values[Field.SOURCE_PORT_BYTES] = first_bytes
             piece.values[Field.DESTINATION_PORT_BYTES] = 0
