@@ -203,7 +203,7 @@ class FilterTable:
     def _attach_filter(
         self, selection: Rule, item: SwitchFilter, hook: Hook, device: str | None = None
     ) -> None:
-        tests_ports = any(part.field in _TRANSPORT for rule in item.rules for part in rule.conditions)
+        tests_ports = any(map(_tests_transport_header, item.rules))
         reassembles = item.kind is FilterKind.FIREWALL and tests_ports and not item.fragment_rules
         if reassembles and id(item.rules) not in self._chains:
             self._add_reassembling_chain(item.rules)
@@ -226,6 +226,12 @@ class FilterTable:
         checks = [
             (*_LATER_FRAGMENT[version], *key, is_lost, *dropped) for version, key in _DATAGRAM_KEY.items()
         ]
+        # Linux 6.1 to 6.18 would read unrelated bytes as the ports of a later IPv6 fragment.
+        portless = (rule for rule in rules if not (rule.drops and _tests_transport_header(rule)))
+        later = self._new_chain(
+            f"later{number}", (part for rule in portless for part in _encode(rule, dropped))
+        )
+        checks.append((*_LATER_FRAGMENT[6], nft.go_to(later)))
         encoded = (part for rule in rules for part in _encode(rule, dropped))
         self._chains[id(rules)] = self._new_chain(f"rules{len(self._chains)}", (*checks, *encoded))
 
@@ -264,6 +270,10 @@ class FilterTable:
 
     def _append(self, chain: str, rules: Iterable[Rule]) -> None:
         self.messages += (nft.new_rule(self._family, self._name, chain, rule) for rule in rules)
+
+
+def _tests_transport_header(rule: FilterRule) -> bool:
+    return any(condition.field in _TRANSPORT for condition in rule.conditions)
 
 
 def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:
