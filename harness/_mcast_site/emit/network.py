@@ -144,8 +144,7 @@ def _changed_switch(
     """Return the commands for one switch, or None if it does not change."""
     if old.vlan_snooping is None and new.vlan_snooping is None and not new.shares_querier:
         old = old.model_copy(update={"vlan_snooping": True})  # the commands for one VLAN enable the option
-    is_shared = old.vlan_snooping is False or (bool(old.vlans) and old.shares_querier)
-    is_split = is_shared and new.vlan_snooping is True
+    is_split = old.lacks_vlan_snooping and new.vlan_snooping is True
     compared = new.model_copy(update={"vlan_snooping": False}) if is_split else new
     then, now = _all_settings(before, name, old), _all_settings(after, name, compared)
     now |= {ScenarioSetting(key="vlan_snooping"): True} if is_split else {}

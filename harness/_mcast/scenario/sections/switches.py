@@ -434,6 +434,11 @@ class Switch(SwitchSettings):
         return self.profile == "linux-bridge" and not any(vlan.context_keys for vlan in vlans)
 
     @property
+    def lacks_vlan_snooping(self) -> bool:
+        """Whether ``vlan_snooping`` is off, either explicitly or by default on a bridge that lists VLANs."""
+        return self.vlan_snooping is False or (bool(self.vlans) and self.shares_querier)
+
+    @property
     def is_software_bridge(self) -> bool:
         """Whether the profile is a built-in profile of a Linux bridge or Open vSwitch."""
         try:

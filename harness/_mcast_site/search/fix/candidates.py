@@ -80,8 +80,7 @@ def _snooping_changes(network: Network) -> Iterator[CandidateChange]:
         ("network", section, name): bridge
         for section, entries in (("switches", network.switches), ("bridges", network.bridges))
         for name, bridge in entries.items()
-        if (bridge.vlan_snooping is False or (bridge.vlans and bridge.shares_querier))
-        and bridge.snooping is not False
+        if bridge.lacks_vlan_snooping and bridge.snooping is not False
     }
     if not shared:
         return

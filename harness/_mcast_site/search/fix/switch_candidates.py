@@ -95,7 +95,7 @@ def _hosts_of_queriers(network: Network, plan: Plan) -> Iterator[CandidateChange
 def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for name, written in entries.items():
-            if written.vlan_snooping is False:
+            if written.lacks_vlan_snooping:
                 continue  # bridge_changes covers these bridges
             for place, domains, where in _domains(name, written, plan):
                 yield from _snooping_changes(("network", section, name, *place), domains, where)
@@ -112,7 +112,7 @@ def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tu
     called = name if written.count is None else f"{name}1"
     if written.count is not None and written.count > 1:
         called = f"{name}1 to {name}{written.count}"
-    if not written.vlans or written.vlan_snooping is False:
+    if not written.vlans or written.lacks_vlan_snooping:
         yield (), tuple(own), called
         return
     for vlan in written.vlans:
