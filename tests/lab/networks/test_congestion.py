@@ -114,8 +114,20 @@ LATER = "{deliver: feed, from: 2s, result: all}"
         pytest.param("udp, stop: 1s", BLOCKED, LATER, False, id="planned-stop"),
         pytest.param("udp", "{at: 1s, shutdown: n3}", LATER, False, id="sender-shut-down"),
         pytest.param("udp", "{at: 1s, link_down: n3}", LATER, False, id="sender-unplugged"),
-        pytest.param("tcp", "{at: 1s, impair: {node: n3, rate: 10kbit/s}}", LATER, False, id="limited-tcp"),
-        pytest.param("udp", "{at: 1s, impair: {node: n3, rate: 10kbit/s}}", LATER, False, id="limited-udp"),
+        pytest.param(
+            "tcp",
+            "{at: 1s, impair: {between: [n3, sw1], rate: 10kbit/s, queue: 3100}}",
+            LATER,
+            False,
+            id="limited-tcp",
+        ),
+        pytest.param(
+            "udp",
+            "{at: 1s, impair: {between: [n3, sw1], rate: 10kbit/s, queue: 3100}}",
+            LATER,
+            False,
+            id="limited-udp",
+        ),
         pytest.param(
             "udp", "{at: 1s, silence: {from: sw1, to: n2}}", LATER.replace("all", "none"), False, id="symptom"
         ),

@@ -4,6 +4,7 @@ import sys
 
 import pytest
 
+from _mcast.verdict.counterexamples import is_counterexample
 from multicast_harness import open_lab
 
 pytestmark = pytest.mark.lab
@@ -47,6 +48,7 @@ network:
       routes: on
       forwarding: static
       nics: {{eth0: {{on: left, address: 10.1.0.1/24}}, eth1: {{on: right, address: 10.2.0.1/24}}}}
+accept: [{{code: profile-value, subject: netiron, why: The test examines the finding.}}]
 """
 HELLO_ON_ETH0 = SEND_HELLO.replace(
     "sender.sendto", 'sender.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"eth0")\nsender.sendto'
@@ -81,5 +83,6 @@ def test_routing_that_needs_an_undocumented_router_port_is_withheld(
     with open_lab("a.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
         lab.routers["r1"].run(sys.executable, "-S", "-c", HELLO_ON_ETH0)
         lab.nodes["sender"].run(sys.executable, "-S", "-c", SEND_DATA.format(ttl=ttl))
-        settings = [item.parameter("setting") for item in lab.counterexamples]
+        assert not lab.counterexamples
+        settings = [item.parameter("setting") for item in lab.assumptions if is_counterexample(item)]
         assert settings == (["learn_router_from_pim"] if is_withheld else [])
