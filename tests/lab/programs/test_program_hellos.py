@@ -86,3 +86,17 @@ def test_routing_that_needs_an_undocumented_router_port_is_withheld(
         assert not lab.counterexamples
         settings = [item.parameter("setting") for item in lab.assumptions if is_counterexample(item)]
         assert settings == (["learn_router_from_pim"] if is_withheld else [])
+
+
+@pytest.mark.usefixtures("kernel")
+def test_datagram_just_before_the_first_query_withholds_no_pass(tmp_path):
+    (tmp_path / "a.scenario.yaml").write_text(ROUTED.format(switch="profile: netiron", querier="off"))
+    send_once = SEND_DATA.format(ttl=8).replace("range(3)", "range(1)")
+    with open_lab("a.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
+        lab.routers["r1"].run(sys.executable, "-S", "-c", HELLO_ON_ETH0)
+        lab.nodes["sender"].run(sys.executable, "-S", "-c", send_once)
+        assert not lab.counterexamples
+        assert any(map(is_counterexample, lab.assumptions))
+        lab.do(start_querier="r1")
+        lab.sleep(1)
+        assert not any(map(is_counterexample, lab.assumptions))

@@ -19,6 +19,9 @@ from _mcast.plan.types.devices import PeerKind, PlanHost
 from _mcast.plan.types.multicast_paths import find_domains
 from _mcast.verdict.counterexamples import as_counterexample
 
+_FIRST_QUERY_S = 2.0
+"""The time that a starting daemon may need for its first query. FRR sends it 1 s after its first hello."""
+
 
 def with_pim_evidence(
     history: History, used: Sequence[ConditionalAssumption], until_s: float
@@ -65,7 +68,7 @@ def _needs_hellos(history: History, name: str, router: PlanHost, seen: FlowSeen)
     ports = {port.name for port in switch.ports if port.peer_kind is PeerKind.SWITCH}
     ports = ({place[1]} if name == place[0] else ports).intersection(tables.router_ports)
     since_s = seen.at_s - (config.router_port_interval_s or math.inf)
-    for event in history.switches.until(name, seen.at_s):
+    for event in history.switches.until(name, seen.at_s + _FIRST_QUERY_S):
         is_current = event.protocol == protocol and event.at_s > since_s
         if is_current and isinstance(event, Igmp) and event.what.startswith("query"):
             ports.discard(event.port)
