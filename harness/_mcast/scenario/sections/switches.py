@@ -426,11 +426,14 @@ class Switch(SwitchSettings):
     def shares_querier(self) -> bool:
         """Whether all VLANs share one querier state, which is the default of a Linux bridge.
 
-        A snooping setting for a single VLAN implies ``vlan_snooping: on``.
+        A snooping setting for a single VLAN implies ``vlan_snooping: on``. So does an imported port on a
+        bridge with one VLAN, because stored imports omit the key only for a bridge on a VLAN interface.
         """
         if self.vlan_snooping is not None or not self.vlan_aware:
             return not self.vlan_snooping
         vlans = (self.vlans or {}).values()
+        if len(vlans) == 1 and any(port.lines for port in self.ports.values()):
+            return False
         return self.profile == "linux-bridge" and not any(vlan.context_keys for vlan in vlans)
 
     @property

@@ -206,8 +206,14 @@ def test_host_bridges_behave_as_on_a_real_kernel(files, works):
     assert delivers() is works
 
 
-def test_bridge_on_a_vlan_interface_keeps_its_querier_state_in_that_vlan():
+@pytest.mark.parametrize("has_key", [True, False], ids=["new import", "stored import"])
+def test_bridge_on_a_vlan_interface_keeps_its_querier_state_in_that_vlan(has_key):
     imported(**site(PER_VLAN, OWN_QUERIER))
+    if not has_key:
+        lines = SCENARIO.read_text().splitlines(keepends=True)
+        kept = [line for line in lines if "vlan_snooping: on" not in line]
+        assert len(kept) < len(lines)
+        SCENARIO.write_text("".join(kept))
     (plan,) = build_all(SCENARIO)
     bridges = [switch for switch in plan.switches if switch.chassis == "n1-vmbr0"]
     assert [(bridge.vlan, bridge.querier_group) for bridge in bridges] == [(44, "")]
