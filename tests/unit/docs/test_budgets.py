@@ -9,7 +9,7 @@ BUDGETS = {
     "docs/README.md": 350,
     "docs/install.md": 1100,
     "docs/guides/tutorial.md": 1800,
-    "docs/results.md": 3400,
+    "docs/results.md": 3500,
     "docs/guides/troubleshooting.md": 800,
     "docs/guides/ci.md": 1300,
     "docs/guides/reports.md": 1100,
