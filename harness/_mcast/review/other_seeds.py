@@ -16,11 +16,12 @@ from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.traffic_changes import checked_traffic
-from _mcast.plan.types.model import Plan
+from _mcast.plan.types.model import ActionKind, Plan
 from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
 from .late_timers import with_late_timers
+from .negotiations import with_other_negotiations
 from .table_limits import with_other_table_sizes
 
 MAX_SEEDS = 24
@@ -45,6 +46,7 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
     if _may_depend_on_seed(predicted, history):
         yield from _try_seeds(predicted)
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
+    yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
     yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
 
@@ -125,6 +127,9 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
     for name, config in dict.fromkeys(snooping_configurations(plan)):
         if not config.snooping:
             continue
+        # Only the host that answered the last query sends a leave, so the tables may show no sign of it.
+        if any(action.kind is ActionKind.LEAVE for action in plan.actions):
+            return True
         if any(item.update.at_s > 0 for item in delayed_updates(history, name, config.dialect)):
             return True
         if 0 < config.membership_interval_s < longest_query_gap_s(history, name) + 2 * response_s:

@@ -8,7 +8,7 @@ from ..defaults.vendor_defaults import Domain, Evaluated
 
 _REPEAT_S = 10.0
 """The longest time until a host repeats an unsolicited IGMPv2 or MLDv1 report."""
-_NEGOTIATION_MARGIN_S = 0.5
+NEGOTIATION_MARGIN_S = 0.5
 """The time by which the duration of an LACP negotiation varies."""
 
 
@@ -87,8 +87,8 @@ def depends_on_bond_return(
         if needs_loss and domain.dialect is Dialect.MLD and domain.withheld:
             return True  # The reports that the new carrier triggers can pass before LACP has converged.
         assert block.until_s is not None
-        for event in history.switches.until(block.ends[0].device, block.until_s + _NEGOTIATION_MARGIN_S):
+        for event in history.switches.until(block.ends[0].device, block.until_s + NEGOTIATION_MARGIN_S):
             is_query = isinstance(event, Igmp) and event.what == "query" and not event.sent
-            if is_query and event.at_s > block.until_s - _NEGOTIATION_MARGIN_S:
+            if is_query and event.at_s > block.until_s - NEGOTIATION_MARGIN_S:
                 return True
     return False

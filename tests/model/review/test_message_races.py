@@ -1,0 +1,65 @@
+"""A pass is withheld if it depends on one message, which Linux may or may not deliver."""
+
+import pytest
+
+from multicast_harness import predict
+
+pytestmark = pytest.mark.slow
+
+FAST_LEAVE = """\
+scenario: One of two members behind a hub leaves
+duration: 180s
+network:
+  switches:
+    br0: {profile: linux-bridge, fast_leave: %s, querier: {version: 2, address: 10.77.0.250}}
+    desk: {profile: unmanaged}
+  nodes: {src: {on: br0}, rx: {count: 2, on: desk}}
+  links: [[br0, desk]]
+traffic: {feed: {group: 239.1.1.1, senders: src, receivers: rx}}
+timeline: [{at: 45s, leave: {node: rx2, stream: feed}}]
+expect: [{deliver: feed, to: rx1, from: 50s, result: all}]
+"""
+RETURNING_BOND = """\
+scenario: The bond of a querying bridge returns
+duration: 120s
+network:
+  switches:
+    br0: {profile: linux-bridge, querier: on}
+    br1: {profile: linux-bridge, bond: {mode: 802.3ad, on: [br0, br0]}}
+  nodes: {src: {on: br0}, rx: {on: br1}}
+traffic: {feed: {group: 239.1.1.1, senders: src, receivers: rx}}
+timeline: [{at: 50s, link_down: [br1, br0]}, {at: 60s, link_up: [br1, br0]}]
+expect: [{deliver: feed, %s}]
+"""
+
+
+def results(folder, text):
+    """Return the results of several seeds: the cause of the counterexample, or else the exit code."""
+    found = set()
+    for seed in range(1, 7):
+        path = folder / f"{seed}.scenario.yaml"
+        path.write_text(f"{text}seed: {seed}\n", encoding="utf-8")
+        outcome = predict(path).outcome
+        found.add(
+            outcome.counterexamples[0].parameter("cause")
+            if outcome.counterexamples
+            else outcome.exit_code.name
+        )
+    return found
+
+
+@pytest.mark.parametrize(("fast_leave", "expected"), [("on", {"FAILED", "repetition"}), ("off", {"PASSED"})])
+def test_no_seed_passes_because_a_leave_was_suppressed(tmp_path, fast_leave, expected):
+    assert results(tmp_path, FAST_LEAVE % fast_leave) == expected
+
+
+@pytest.mark.parametrize(
+    ("window", "expected"),
+    [
+        ("from: 72s, until: 88s, result: none", {"bond-return"}),
+        ("from: 51s, until: 62s, result: none", {"PASSED"}),
+        ("from: 105s, result: all", {"PASSED"}),
+    ],
+)
+def test_no_seed_passes_because_a_returning_bond_drops_the_first_query(tmp_path, window, expected):
+    assert results(tmp_path, RETURNING_BOND % window) == expected
