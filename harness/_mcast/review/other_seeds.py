@@ -124,13 +124,12 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
     response_s = max((querier.max_response_s for querier in queriers_of(plan)), default=0.0)
     if plan.role == VariantRole.FAULT or not response_s:
         return False
+    # Only the host that answered the last query sends a leave, so the tables may show no sign of one.
+    has_leave = any(action.kind is ActionKind.LEAVE for action in plan.actions)
     for name, config in dict.fromkeys(snooping_configurations(plan)):
         if not config.snooping:
             continue
-        # Only the host that answered the last query sends a leave, so the tables may show no sign of it.
-        if any(action.kind is ActionKind.LEAVE for action in plan.actions):
-            return True
-        if any(item.update.at_s > 0 for item in delayed_updates(history, name, config.dialect)):
+        if has_leave or any(item.update.at_s > 0 for item in delayed_updates(history, name, config.dialect)):
             return True
         if 0 < config.membership_interval_s < longest_query_gap_s(history, name) + 2 * response_s:
             return True
