@@ -180,7 +180,7 @@ def _draw_switch(chance: Random, network: Network, *, genuine: bool) -> dict[str
     is_genuine = profile in GENUINE and "emulated" not in settings
     if network.vlans:
         settings["vlans"] = list(network.vlans)
-        if profile == "linux-bridge":  # the steps treat each VLAN as a separate switch
+        if profile.startswith("linux-"):  # the steps treat each VLAN as a separate switch
             settings["vlan_snooping"] = "on"
     if likely(chance, 0.85):
         settings["snooping"] = "on" if likely(chance, 0.85) else "off"

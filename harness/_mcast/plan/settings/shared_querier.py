@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from _mcast.net.protocols.snooping_config import SnoopingConfig
-from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.switches import SwitchSettings
 from ..resolve.names import ErrorCollector, Loc
 from ..types.by_protocol import ByProtocol
@@ -72,7 +71,7 @@ def _shared(behaviour: SnoopingConfig) -> SnoopingConfig:
 
 def _validate(switch: PlanSwitch, entry: SwitchEntry, errors: ErrorCollector) -> None:
     written = entry.written
-    if switch.platform is not DataPlane.LINUX_BRIDGE:
+    if not any(config.is_linux_bridge for config in switch.behaviour.values()):
         key = "vlan_snooping" if written.vlan_aware else "vlan_aware"
         errors.add(
             (*entry.loc, key),

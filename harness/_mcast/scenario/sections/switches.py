@@ -434,7 +434,8 @@ class Switch(SwitchSettings):
         vlans = (self.vlans or {}).values()
         if len(vlans) == 1 and any(port.lines for port in self.ports.values()):
             return False
-        return self.profile == "linux-bridge" and not any(vlan.context_keys for vlan in vlans)
+        is_linux = self.profile.startswith("linux-") and self.is_software_bridge
+        return is_linux and not any(vlan.context_keys for vlan in vlans)
 
     @property
     def lacks_vlan_snooping(self) -> bool:

@@ -36,6 +36,9 @@ def flags(plan):
         ("vlans: [10, 20], vlan_snooping: on", True),
         ("vlans: {10: {querier: on}, 20: {}}", True),
         ("vlans: [10, 20], profile: class-c", True),
+        ("vlans: [10, 20], profile: linux-4.19", False),
+        ("vlans: [10, 20], profile: linux-3.9, vlan_aware: off", False),
+        ("vlans: [10, 20], profile: ovs", True),
     ],
 )
 def test_linux_bridge_shares_its_state_by_default(tmp_path, bridge, snoops_per_vlan):
