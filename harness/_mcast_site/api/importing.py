@@ -1,13 +1,14 @@
 """Create a scenario from switch, host and cluster configurations."""
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
 from _mcast.api.scenarios import FilePath, store_scenario
-from _mcast.assumptions import AssumptionCode
+from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ArgumentError, ScenarioError
 from _mcast.scenario.loader import LoadedVariant, examine
 from _mcast.verdict.counterexamples import as_counterexample
@@ -18,6 +19,7 @@ from ..changes.needs.versions import resolve_versions
 from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
 from ..ingest.bundles import InputFileError
 from ..ingest.cluster_inputs.config_copies import choose_cluster
+from ..ingest.draft.firewall.node_rules import stream_doubts
 from ..ingest.draft.measured_profiles import assign_profiles, split_option
 from ..ingest.draft.model import Draft
 from ..ingest.draft.omitted_links import omitted_links
@@ -97,8 +99,8 @@ def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDra
     drafted, chosen = valid.draft, choose_cluster(site.files)
     if chosen is not None and chosen.cluster is not None:
         omitted = omitted_links(drafted, chosen.cluster, chosen.member.name)
-        drafted = _with_omitted_rules(replace(drafted, assumptions=(*drafted.assumptions, *omitted)), site)
-    valid = replace(valid, draft=mark_withheld_verdicts(drafted, site.devices))
+        drafted = replace(drafted, assumptions=(*drafted.assumptions, *omitted))
+    valid = replace(valid, draft=mark_withheld_verdicts(_with_omitted_rules(drafted, site), site.devices))
     existing = _load_existing(before, folder)
     if existing is None:
         return with_profiles(valid, site.measured, folder)
@@ -114,20 +116,26 @@ def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDra
 
 
 def _with_omitted_rules(draft: Draft, site: Site) -> Draft:
-    """Withhold the pass for each omitted firewall rule that may affect the cluster."""
-    if not (draft.cluster and site.evidence.rules):
+    """Withhold the pass for each omitted firewall rule that may affect the scenario's traffic."""
+    if not site.evidence.rules:
         return draft
-    try:
-        state = resolve_versions([site, site]).states[0]
-    except NoClusterError:
-        return draft
-    found = list(omitted_rules(site, state))
-    if any(need.faults for need in corosync_needs(state) if need.kind is NeedKind.LINK):
-        # Without the addresses of a link, the trace cannot show that any omitted rule is harmless.
-        found += (item for item in draft.assumptions if item.code is AssumptionCode.FIREWALL_RULE)
+    found = _find_omitted_rules(draft, site)
     rules = {(rule.code, rule.file, rule.line): as_counterexample(rule) for rule in found}
     others = (item for item in draft.assumptions if (item.code, item.file, item.line) not in rules)
     return replace(draft, assumptions=(*others, *rules.values()))
+
+
+def _find_omitted_rules(draft: Draft, site: Site) -> Iterator[Assumption]:
+    state = None
+    with suppress(NoClusterError):
+        state = resolve_versions([site, site]).states[0] if draft.cluster else None
+    if state is None:
+        yield from stream_doubts(site.evidence.rules)
+        return
+    yield from omitted_rules(site, state)
+    if any(need.faults for need in corosync_needs(state) if need.kind is NeedKind.LINK):
+        # Without the addresses of a link, the trace cannot show that any omitted rule is harmless.
+        yield from (item for item in draft.assumptions if item.code is AssumptionCode.FIREWALL_RULE)
 
 
 def _load_existing(text: str, folder: Path | None) -> LoadedVariant | None:

@@ -111,6 +111,18 @@ def test_omitted_rule_is_marked_if_the_ring_names_are_unresolved(tmp_path, file,
     assert len(marked_rules(import_site(site.folder))) == withholds
 
 
+@pytest.mark.parametrize(
+    ("file", "withholds"),
+    [(DNAT, True), (EBTABLES_DROP, True), (DOCKER, False), (LIBVIRT, False), (CUSTOM_PORT_DROP, False)],
+)
+def test_omitted_rule_is_marked_without_a_cluster_configuration(tmp_path, file, withholds):
+    site = write_layout(tmp_path / "site", KNET, file)
+    for path in site.folder.rglob("corosync.conf"):
+        path.unlink()
+
+    assert len(marked_rules(import_site(site.folder))) == withholds
+
+
 @pytest.mark.parametrize(("file", "exit_code"), [(DNAT, UNVERIFIED), (DOCKER, PASSED)])
 def test_omitted_rule_withholds_a_prediction_and_the_fix_of_another_fault(tmp_path, file, exit_code):
     site = write_layout(tmp_path / "site", KNET, file)

@@ -12,11 +12,12 @@ from itertools import pairwise
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.conditions import Field, MatchKind, NameCondition, simple_conditions
 from _mcast.net.protocols.firewall.outcomes import matched_interfaces_and_sources
-from _mcast.net.protocols.firewall.packet import ICMP, INTERFACE, TCP, Direction
+from _mcast.net.protocols.firewall.packet import ICMP, IGMP, INTERFACE, TCP, UDP, Direction
 from _mcast.net.protocols.firewall.rules import LOCAL_HOOKS, FirewallRule, RuleAction, UnmodelledEffect
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.secrets import redact
 from _mcast_site.facts.firewall import FRONT_ENDS
+from _mcast_site.facts.traffic import COROSYNC_PORT
 from _mcast_site.ingest.outputs.firewall.guest_chains import GUEST_MATCH, guest_chain_lines
 from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table, may_drop, parse_rule_lines, reaching_hooks
 from _mcast_site.model.names import source_device
@@ -36,6 +37,7 @@ _BR_NETFILTER_CHAINS = frozenset({"DOCKER", "DOCKER-USER", "KUBE-FORWARD", "PVEF
 """The chains of the programs that enable br_netfilter."""
 _STATE_ACTIONS = frozenset({RuleAction.NO_TRACKING, RuleAction.SET_MARK})
 _SENT_PROTOCOLS = frozenset(range(256)) - {TCP, ICMP}
+_NAT_REASON = "address translation is not modelled"
 
 
 def with_firewalls(
@@ -179,6 +181,16 @@ def link_layer_doubts(
         yield from (doubt for doubt in unusable_table(table) or () if doubt.line not in harmless)
 
 
+def stream_doubts(rules: Sequence[HostRules]) -> Iterator[Assumption]:
+    """Yield the link-layer and NAT rules that may match the stream of a draft without a cluster."""
+    protocols, ports = {UDP, IGMP}, {COROSYNC_PORT}
+    yield from link_layer_doubts(rules, (), protocols, ports)
+    for table in (table for output in rules for table in listing_of(output).tables):
+        if table.tool in IP_TOOLS and any(chain.translates for chain in table.chains.values()):
+            indexes = table.find(lambda rule: _rewrites(rule) and _may_match(rule, protocols, ports))
+            yield from (_assume(table, _NAT_REASON, index) for index in indexes)
+
+
 def _may_match(rule: FirewallRule, protocols: set[int], ports: set[int]) -> bool:
     has_port = all(
         rule.can_match(port, ports) for port in (Field.DESTINATION_PORT, Field.DESTINATION_PORT_BYTES)
@@ -251,8 +263,7 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
         else:
             omitted.append(table)
         if not is_kept and any(chain.translates for chain in table.chains.values()):
-            reason = "address translation is not modelled"
-            result.assumptions.extend(_assume(table, reason, index) for index in table.find(_rewrites))
+            result.assumptions.extend(_assume(table, _NAT_REASON, index) for index in table.find(_rewrites))
     for table in omitted:
         result.assumptions.extend(_omitted_table_assumptions(table, node, has_filter=bool(kept)))
     firewall = {tool: "\n".join(texts) for tool, texts in kept.items()}
