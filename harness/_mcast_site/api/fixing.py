@@ -1,6 +1,6 @@
 """Search for the changes that fix a network, and verify the best change in a lab."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import replace
 
 from _mcast.analysis.verdicts.model import Status
@@ -25,6 +25,7 @@ from _mcast.review.assess import assess
 from _mcast.review.variations import without_command
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
+from _mcast.verdict.acceptance import narrowest_entries
 from ..changes.fix_commands import FixCommands
 from ..emit.data import switches
 from ..search.fix.result import FixResult, LabProof
@@ -82,10 +83,9 @@ def find_fix(
     assumptions, sensitivity = _assumptions(executor, original, plan, alternatives, when)
     unchanged = FixResult(plan=plan, assumptions=assumptions, sensitivities=(sensitivity,))
     if before is Status.PASSED:
-        doubts = _review(original, plan)  # the run may end before the fault
-        if variant.role is not VariantRole.FIX:  # only its expectations are those of a fix
-            doubts = tuple(item for item in doubts if item.code is not AssumptionCode.UNPROVED_FIX)
-        assumptions = (*doubts, *assumptions)
+        # A variant that only borrows the expectations of a fix needs no control.
+        settled = () if variant.role is VariantRole.FIX else (AssumptionCode.UNPROVED_FIX,)
+        assumptions = (*_review(original, plan, settled), *assumptions)  # the run may end before the fault
         return replace(unchanged, assumptions=assumptions, notes=(*cluster_notes(plan, executor), *reasons))
     if reasons:
         skipped = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)
@@ -115,8 +115,7 @@ def find_fix(
     assumptions = (*unchanged.assumptions, *assumptions)
     assumptions += tuple(unproven_effects(variant, plan, best.plan))
     # The search has run the control, but the change may only postpone the fault.
-    doubts = _review(replace(fixed, faults=()), best.plan)
-    assumptions += tuple(item for item in doubts if item.code not in _SETTLED_BY_SEARCH)
+    assumptions += _review(replace(fixed, faults=()), best.plan, _SETTLED_BY_SEARCH)
     assumptions = tuple(dict.fromkeys(assumptions))
     if best.unchecked:
         reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
@@ -133,13 +132,17 @@ def find_fix(
     )
 
 
-def _review(variant: LoadedVariant, plan: Plan) -> tuple[Assumption, ...]:
-    """Return the findings about a passing plan. Raises KeyboardInterrupt."""
+def _review(variant: LoadedVariant, plan: Plan, settled: Container[AssumptionCode]) -> tuple[Assumption, ...]:
+    """Return the findings about a passing plan, except the ``settled`` ones. Raises KeyboardInterrupt."""
     prediction = predict_or_interrupt(plan)
     outcome = assess(prediction.outcome, prediction.records, variant)
+    # The review tries no other defaults or seeds while any counterexample is open.
+    if open_findings := [item for item in outcome.counterexamples if item.code in settled]:
+        accepting = replace(plan, accepted=(*plan.accepted, *narrowest_entries(open_findings, "settled")))
+        outcome = assess(replace(prediction.outcome, plan=accepting), prediction.records, variant)
     if outcome.interrupted:
         raise KeyboardInterrupt
-    return tuple(map(without_command, outcome.review.doubts))
+    return tuple(without_command(item) for item in outcome.review.doubts if item.code not in settled)
 
 
 def _reasons_against_search(goal: LoadedVariant, plan: Plan) -> tuple[str, ...]:
