@@ -1,6 +1,6 @@
 """Search for the changes that fix a network, and verify the best change in a lab."""
 
-from collections.abc import Callable, Container
+from collections.abc import Callable, Collection
 from dataclasses import replace
 
 from _mcast.analysis.verdicts.model import Status
@@ -25,7 +25,7 @@ from _mcast.review.assess import assess
 from _mcast.review.variations import without_command
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import VariantRole
-from _mcast.verdict.acceptance import narrowest_entries
+from _mcast.verdict.acceptance import Acceptance
 from ..changes.fix_commands import FixCommands
 from ..emit.data import switches
 from ..search.fix.result import FixResult, LabProof
@@ -132,14 +132,15 @@ def find_fix(
     )
 
 
-def _review(variant: LoadedVariant, plan: Plan, settled: Container[AssumptionCode]) -> tuple[Assumption, ...]:
+def _review(
+    variant: LoadedVariant, plan: Plan, settled: Collection[AssumptionCode]
+) -> tuple[Assumption, ...]:
     """Return the findings about a passing plan, except the ``settled`` ones. Raises KeyboardInterrupt."""
-    prediction = predict_or_interrupt(plan)
+    # The review ends at the first open counterexample, so the settled findings are accepted in advance.
+    subjects = (variant.name, *(stream.name for stream in plan.streams))
+    exempt = (Acceptance(code=code, subject=name, why="settled") for code in settled for name in subjects)
+    prediction = predict_or_interrupt(replace(plan, accepted=(*plan.accepted, *exempt)))
     outcome = assess(prediction.outcome, prediction.records, variant)
-    # The review tries no other defaults or seeds while any counterexample is open.
-    if open_findings := [item for item in outcome.counterexamples if item.code in settled]:
-        accepting = replace(plan, accepted=(*plan.accepted, *narrowest_entries(open_findings, "settled")))
-        outcome = assess(replace(prediction.outcome, plan=accepting), prediction.records, variant)
     if outcome.interrupted:
         raise KeyboardInterrupt
     return tuple(without_command(item) for item in outcome.review.doubts if item.code not in settled)
