@@ -458,12 +458,15 @@ def _real_querier_silent(case: TracedDatagram, switch: str) -> Iterator[Evidence
 
 def forgery_of(case: TracedDatagram, query: Igmp) -> ExecutedStep | None:
     """Return the timeline step that forged a query, or None if the query was not forged."""
-    found = None
-    for step in case.network.until(query.at_s + case.network.history.guard_s):
+    found, device = None, case.network.device_with(query.source)
+    for step in case.network.steps:
         forgery: Forgery | None = step.action.forgery
-        if forgery is not None and str(forgery.source) == query.source:
+        if forgery is None or str(forgery.source) != query.source:
+            continue
+        # A lab can record the query before its step, but only a forgery has the address of no device.
+        has_begun = step.action.at_s <= query.at_s + case.network.history.guard_s
+        if has_begun or (found is None and not device):
             found = step
-    device = case.network.device_with(query.source)
     honest = bool(device) and case.network.querier_of(device, query.at_s, case.protocol) is not None
     return None if honest else found
 

@@ -228,6 +228,15 @@ def test_forged_query_wins_election():
     )
 
 
+@pytest.mark.parametrize(("source", "is_forged"), [("10.77.0.200", True), ("10.77.0.3", False)])
+def test_query_before_its_step_is_forged_only_if_no_device_has_its_address(source, is_forged):
+    forgery = Forgery(message=Query(version=2), source=IPv4Address(source), source_mac="02:00:00:00:00:03")
+    forged = step(45.0, ActionKind.FORGE, "n3 forges a query", line=25, target="n3", forgery=forgery)
+    records = [mode(), *OTHERS, member("p2"), query(source, 44.5, port="p3"), aged("p2", 290.0)]
+    found = reasons(replace(asking(), actions=(forged,)), records)
+    assert any(reason.startswith("n3 forged a query") for reason in found) is is_forged
+
+
 # --- asked, and no answer -----------------------------------------------------------------------------------
 
 ASKED = [query("10.77.0.5", at_s) for at_s in (0.0, 31.0, 156.0, 281.0)]
