@@ -12,10 +12,6 @@ from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ArgumentError, ScenarioError
 from _mcast.scenario.loader import LoadedVariant, examine
 from _mcast.verdict.counterexamples import as_counterexample
-from ..changes.needs.catalogue import NeedKind, corosync_needs
-from ..changes.needs.cluster_versions import NoClusterError
-from ..changes.needs.filters.omitted_rules import omitted_rules
-from ..changes.needs.versions import resolve_versions
 from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
 from ..ingest.bundles import InputFileError
 from ..ingest.cluster_inputs.config_copies import choose_cluster
@@ -32,6 +28,10 @@ from ..ingest.load import Site, load_site
 from ..ingest.valid_draft import ValidDraft, draft_site, valid_draft, with_profiles
 from ..site_options import NO_OPTIONS, SiteOptions
 from .site_options import parse_site_options
+lazy from ..changes.needs.catalogue import NeedKind, corosync_needs
+lazy from ..changes.needs.cluster_versions import NoClusterError
+lazy from ..changes.needs.filters.omitted_rules import omitted_rules
+lazy from ..changes.needs.versions import resolve_versions
 
 
 def import_configurations(

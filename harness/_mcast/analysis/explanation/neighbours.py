@@ -25,7 +25,7 @@ from .network_state import DirectedLink, Frames
 from .path import reverse_path
 from .reasons import sentences
 from .subject import TracedDatagram, link_effect
-lazy from .switches import describe_pruning
+lazy from .forwarding_tables import describe_pruning
 
 _ARP_BYTES, _DISCOVERY_BYTES = 28, 72
 _HOP_LIMIT = 255

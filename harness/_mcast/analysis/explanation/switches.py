@@ -7,20 +7,15 @@ behaviour is added here.
 """
 
 from collections.abc import Iterator
-from dataclasses import replace
 from ipaddress import ip_address
 from typing import assert_never
 
 from _mcast.net.protocols.bridge_table import MAX_BRIDGE_SOURCES, is_source_list_full
-from _mcast.net.protocols.causes import NO_CAUSE, CauseKind
+from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import never_pruned
-from _mcast.net.protocols.effects import ForwardingMode, SnoopingTable, TableChange, Unregistered
-from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
 from _mcast.net.protocols.snooping_config import FloodUntil, Lookup, SnoopingConfig
 from _mcast.net.wire.ethernet import multicast_mac
-from _mcast.plan.types.model import End, PlanSwitch
-from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.source.duration import text as seconds
 from _mcast.text import count
 from ..observations.causes import in_brackets
@@ -28,6 +23,7 @@ from ..observations.model import TableUpdate
 from ..observations.phrases import format_time, names
 from ..observations.switch_log import Tables, read_filter
 from . import rules
+from .forwarding_tables import forwarding
 from .members import trace_missing_member
 from .model import Hop, HopKind
 from .queriers import (
@@ -96,20 +92,6 @@ def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
     )
 
 
-def describe_pruning(case: TracedDatagram, egress: End, packet: Packet) -> str:
-    """State that snooping withholds an IPv6 multicast packet from a port, or return an empty string."""
-    switch, group = egress.device, packet.destination
-    config = case.behaviour(switch)
-    if config is None or not config.snooping or switch in case.network.plan.real_switches:
-        return ""
-    planes = case.network.forwarding_tables
-    if (switch, case.at_s) not in planes:
-        planes[switch, case.at_s] = forwarding(case.network.switches[switch], config, case.tables(switch))
-    if planes[switch, case.at_s].rule(group, packet.source, egress.port).passes:
-        return ""
-    return f"snooping on {switch} does not forward {group} to port {case.towards(switch, egress.port)}"
-
-
 def _cause(case: TracedDatagram, rule: ForwardingRule, why: str, reasons: tuple[Evidence, ...]) -> str:
     """State the cause of a switch's decision in complete sentences."""
     network = case.network
@@ -119,41 +101,6 @@ def _cause(case: TracedDatagram, rule: ForwardingRule, why: str, reasons: tuple[
     if rule is ForwardingRule.SPARED:  # the exclusion is a cause in itself
         return sentences(network, cause_of_drop(network, why, reasons) if causes else "", why)
     return cause_of_drop(network, why, reasons)
-
-
-def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> ForwardingTables:
-    """Build the forwarding tables of a switch from a snapshot of its snooping tables."""
-    genuine_bridge = switch.data_plane is DataPlane.LINUX_BRIDGE
-    filters = config.source_filtering or genuine_bridge
-    plane = ForwardingTables(replace(config.forwarding, source_filtering=filters))
-    floods = genuine_bridge and config.flood_until is FloodUntil.QUERIER and not tables.querier
-    if tables.mode is not None:
-        mode = ForwardingMode(
-            snooping=tables.mode.snooping and not floods,
-            unregistered=Unregistered(tables.mode.unregistered),
-            cause=tables.mode.cause,
-        )
-        plane.set_mode(mode)
-    for port in tables.router_ports:
-        plane.change(TableChange(table=SnoopingTable.ROUTER_PORT, present=True, port=port, cause=NO_CAUSE))
-    for group in tables.deserted:
-        plane.change(
-            TableChange(table=SnoopingTable.MEMBER, present=True, group=ip_address(group), cause=NO_CAUSE)
-        )
-    for group, ports in tables.groups.items():
-        for port in ports:
-            wanted = read_filter(tables.filters.get((group, port), ""))
-            plane.change(
-                TableChange(
-                    table=SnoopingTable.MEMBER,
-                    present=True,
-                    port=port,
-                    group=ip_address(group),
-                    filter=wanted,
-                    cause=NO_CAUSE,
-                )
-            )
-    return plane
 
 
 def _summarise_tables(case: TracedDatagram, tables: Tables, plane: ForwardingTables) -> str:
