@@ -210,9 +210,10 @@ def _describe_drop(case: TracedDatagram, path: Sequence[DirectedLink], message: 
     for name, direction in ((path[0].near.device, Direction.OUT), (path[-1].far.device, Direction.IN)):
         if rule := drops_packet(case, name, direction, packet):
             return f"the firewall on {case.network.hosts[name].owner} drops {subject} (rule: {rule})"
-    for link in path[1:] if packet.destination.is_multicast else ():
-        if why := describe_pruning(case, link.near, packet):
-            return why
+    if packet.destination.is_multicast:
+        for link in path[1:]:
+            if why := describe_pruning(case, link.near, packet):
+                return why
     return explain_filtered_packet(case, path, packet, subject)
 
 

@@ -41,7 +41,9 @@ def fragment_assumptions(plan: Plan, expectation: Expectation, tool: PlanTool | 
             sizes = packet_sizes(
                 tool.largest_payload if tool else stream.size, sender.mtu, stream.group.version
             )
-            for name in receivers if len(sizes) > 1 else ():
+            if len(sizes) <= 1:
+                continue
+            for name in receivers:
                 if name != sender.name:
                     packet = _packet(stream, sender, plan.host(name), sizes)
                     devices = _differing_devices(plan, packet, plan.host(name), end_time_s(expectation))
