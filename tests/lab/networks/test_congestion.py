@@ -98,6 +98,15 @@ def test_bulk_flow_that_delivers_nothing_withholds_the_pass(run, protocol, steps
 
 BLOCKED = "{at: 1s, partition: {between: [n2, n3]}}"
 LATER = "{deliver: feed, from: 2s, result: all}"
+WHOLE = "{deliver: feed, result: all}"
+
+
+def blocked_for(duration_s, *starts_s):
+    steps = []
+    for start_s in starts_s:
+        steps.append(f"{{at: {start_s}s, silence: {{from: n3, to: sw1}}}}")
+        steps.append(f"{{at: {start_s + duration_s}s, repair: [n3, sw1]}}")
+    return ", ".join(steps)
 
 
 @pytest.mark.usefixtures("kernel")
@@ -106,10 +115,10 @@ LATER = "{deliver: feed, from: 2s, result: all}"
     [
         pytest.param("tcp", BLOCKED, LATER, True, id="blocked-tcp"),
         pytest.param("udp", BLOCKED, LATER, True, id="blocked-udp"),
-        pytest.param(
-            "udp", BLOCKED, "{deliver: feed, result: all}", True, id="blocked-in-most-of-the-window"
-        ),
+        pytest.param("udp", BLOCKED, WHOLE, True, id="blocked-in-most-of-the-window"),
         pytest.param("tcp", "{at: 1s, silence: {from: n2, to: sw1}}", LATER, True, id="no-acknowledgements"),
+        pytest.param("udp", blocked_for(0.9, 1, 2, 3, 4), WHOLE, True, id="many-short-blocks"),
+        pytest.param("udp", blocked_for(0.9, 1, 3), WHOLE, False, id="few-short-blocks"),
         pytest.param("udp", BLOCKED, "{deliver: feed, until: 1s, result: all}", False, id="earlier-window"),
         pytest.param("udp, stop: 1s", BLOCKED, LATER, False, id="planned-stop"),
         pytest.param("udp", "{at: 1s, shutdown: n3}", LATER, False, id="sender-shut-down"),

@@ -22,15 +22,17 @@ def idle_flow_assumptions(history: History, expectation: Expectation, from_s: fl
         covers_period = expectation.throughout or expectation.new_rings or expectation.longest_pause_s
         from_s = expectation.since_s if covers_period else until_s
     is_symptom = any(states_harm(part, plan) for part in split_by_host(expectation, plan))
-    flows = {flow.name: flow for flow in plan.bulk}
-    for idle in history.idle_bulk_flows:
-        flow, period, remedy = flows[idle.name], "", ""
-        if idle.from_s is not None:
+    never_delivered = {idle.name for idle in history.idle_bulk_flows if idle.from_s is None}
+    for flow in plan.bulk:
+        period = remedy = ""
+        if flow.name not in never_delivered:
             start_s, end_s = max(from_s, flow.start_s), min(until_s, flow.stop_s)
-            idle_s = min(idle.at_s, end_s) - max(_drained_s(history, flow, idle.from_s, idle.at_s), start_s)
-            if is_symptom or end_s <= idle.from_s or start_s >= flow.stop_s or 2 * idle_s < end_s - start_s:
+            gaps = list(_idle_periods(history, flow, start_s, end_s))
+            idle_s = sum(to_s - since_s for since_s, to_s in gaps)
+            if is_symptom or not gaps or start_s >= flow.stop_s or 2 * idle_s < end_s - start_s:
                 continue
-            period = f" from {format_time(idle.from_s)} to {format_time(min(idle.at_s, flow.stop_s))}"
+            count = f" in {len(gaps)} periods" if len(gaps) > 1 else ""
+            period = f"{count} from {format_time(gaps[0][0])} to {format_time(gaps[-1][1])}"
             remedy = ', or end the flow with "stop"'
         reason = (
             f"the bulk flow {flow.name} delivered no data{period}, so the run may not have tested any "
@@ -40,6 +42,18 @@ def idle_flow_assumptions(history: History, expectation: Expectation, from_s: fl
         yield as_counterexample(
             code.assumption(file=str(plan.file), reason=reason, key=f"traffic.{flow.name}")
         )
+
+
+def _idle_periods(
+    history: History, flow: PlanBulk, start_s: float, end_s: float
+) -> Iterator[tuple[float, float]]:
+    """Yield the parts of a time window in which a flow loaded no link."""
+    for idle in history.idle_bulk_flows:
+        if idle.name == flow.name and idle.from_s is not None and idle.from_s < end_s:
+            from_s = max(_drained_s(history, flow, idle.from_s, idle.at_s), start_s)
+            until_s = min(idle.at_s, end_s)
+            if from_s <= until_s:
+                yield from_s, until_s
 
 
 def _drained_s(history: History, flow: PlanBulk, from_s: float, until_s: float) -> float:
