@@ -86,15 +86,19 @@ def _combined_tree(fix: LoadedVariant, fault: LoadedVariant) -> Mapping:
     settings = tuple((key, value) for key, value in merged.entries if key.text in _SETTINGS)
     others = without_keys(fix.written, frozenset(_SETTINGS))
     tree = replace(others, entries=(*others.entries, *settings))
-    # A repeated step keeps the fix's name for it, to which the expectations can refer.
+    # The expectations can refer to the fix's name for a repeated step, and the fault's steps to its own name.
     own = list(zip(_comparable_steps(fix), items_of(fix.written, "timeline"), strict=True))
     steps = []
     for step, node in zip(_comparable_steps(fault), items_of(fault.written, "timeline"), strict=True):
         repeated = next((entry for entry in own if entry[0] == step), None)
         if repeated is not None:
             own.remove(repeated)
-        steps.append(node if repeated is None else repeated[1])
+        steps.append(repeated[1] if repeated is not None and _is_named(repeated[1]) else node)
     return with_items(tree, "timeline", (*steps, *(node for _, node in own)))
+
+
+def _is_named(step: Node) -> bool:
+    return isinstance(step, Mapping) and step.get("name") is not None
 
 
 def _edits_timeline(fix: LoadedVariant) -> bool:

@@ -94,7 +94,9 @@ def apply_review(outcome: Outcome) -> Outcome:
         doubt = code.assumption(file=file, line=control.line, reason=control.reason, fix=fix)
         # Stored scenarios use the parameter "fix" to state that the fault's steps do not apply to their fix.
         reviewed = [entry for entry in outcome.plan.accepted if entry.parameters]
-        if control.state is ControlState.INEFFECTIVE and unaccepted((doubt,), reviewed):
+        if control.state is ControlState.UNPROVED and is_unprovable:
+            doubts.append(as_counterexample(doubt))
+        elif control.state is ControlState.INEFFECTIVE and unaccepted((doubt,), reviewed):
             ineffective.append(control)
         else:
             doubts.append(doubt)

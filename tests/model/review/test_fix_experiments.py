@@ -20,7 +20,7 @@ SMALL_MTU = {
 STARVED = {"role": "fault", "expect": [{**DELIVERS, "to": "n3", "result": "none"}]}
 PROVED = (ExitCode.PASSED, [])
 REFUTED = (ExitCode.FAILED, [])
-UNPROVED = (ExitCode.PASSED, ["unproved-fix"])
+UNPROVED = (ExitCode.UNVERIFIED, ["unproved-fix"])
 UNEVALUATED = (ExitCode.UNVERIFIED, ["unevaluated-control"])
 
 
@@ -57,6 +57,16 @@ def test_change_that_repairs_an_omitted_fault_is_proved(tmp_path):
 def test_fix_that_repeats_a_step_under_another_name_contains_the_fault(tmp_path):
     steps = [{**PULL, "name": "out"}, {"at": "out + 2s", "link_up": "n3"}]
     assert review(tmp_path, fix(LATER, network={}, timeline=steps), {"pulled": PULLED}, **HEALTHY) == PROVED
+
+
+def test_steps_of_a_fault_can_refer_to_a_step_that_the_fix_repeats_without_its_name(tmp_path):
+    steps = [
+        {**PULL, "name": "out"},
+        {"at": "out + 1s", "link_up": "n3"},
+        {"at": "out + 2s", "link_down": "n3"},
+    ]
+    fixed = fix(LATER, network={}, timeline=[PULL, {"at": "15s", "link_up": "n3"}])
+    assert review(tmp_path, fixed, {"pulled": {**PULLED, "timeline": steps}}, **HEALTHY) == PROVED
 
 
 def test_absence_of_a_fault_from_a_healthy_base_is_proved(tmp_path):
