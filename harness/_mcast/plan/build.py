@@ -5,6 +5,7 @@ individual planning stages are in the other modules of this package. Each stage 
 errors are raised together.
 """
 
+import math
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -36,7 +37,7 @@ from .workloads.images import plan_images
 from .workloads.programs import plan_programs, program_hosts
 from .workloads.shared_sockets import check_ports, check_source_limits
 from .workloads.tool_runs import ended_by_s, finish_tools, plan_tools
-from .workloads.traffic import NO_END_S, Streams, bulk_times, finish, plan_marks, plan_streams
+from .workloads.traffic import Streams, bulk_times, finish, plan_marks, plan_streams
 lazy from .reconfiguration.findings import with_findings
 lazy from .reconfiguration.states import plan_states
 lazy from .topology.port_model import build_port_model
@@ -226,7 +227,7 @@ def _plan_evaluation(
     expectations = Expectations(variant, names, steps.network, times, errors, steps.programs)
     expectations.outages = find_cluster_stops(steps.actions)
     expectations.connections = plan_connections(scenario, names, times, errors)
-    bulk = bulk_times(scenario.traffic, times, errors)
+    bulk = bulk_times(scenario.traffic, times)
     # The window of a test's expectation does not extend to the steps that still lie ahead.
     actions = () if is_test and scenario.expect else steps.actions
     duration_s = _duration_s(variant, drafts, bulk, actions, expectations, errors)
@@ -375,12 +376,12 @@ def _duration_s(
     written_s = variant.scenario.duration
     if written_s is None:
         speed = variant.scenario.speed
-        ends_s = [stream.stop_s for stream in streams.all if stream.stop_s != NO_END_S]
-        ends_s += [end_s for tool in streams.tools if (end_s := ended_by_s(tool, speed)) != NO_END_S]
+        ends_s = [stream.stop_s for stream in streams.all if stream.stop_s != math.inf]
+        ends_s += [end_s for tool in streams.tools if (end_s := ended_by_s(tool, speed)) != math.inf]
         times_s = [stream.start_s for stream in streams.all]
         times_s += [tool.start_of(host) for tool in streams.tools for host in tool.hosts]
         times_s += [action.at_s for action in actions]
-        times_s += [start_s if stop_s == NO_END_S else stop_s for start_s, stop_s in bulk.values()]
+        times_s += [start_s if stop_s == math.inf else stop_s for start_s, stop_s in bulk.values()]
         margin_s = max(MIN_MARGIN_S, period_s)
         needed_s = round(max([horizon_s, *ends_s, *times_s]) + margin_s, 6)
         return max([needed_s, *map(_fault_duration_s, variant.faults)])

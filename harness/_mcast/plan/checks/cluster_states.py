@@ -70,11 +70,9 @@ class ClusterReader(Reader):
     def _end_s(self, written: ClusterState, loc: Loc) -> float | None:
         """Return the time of the check or the end of the period. Return None if it is invalid."""
         key, moment = ("until", written.until) if written.at is None else ("at", written.at)
-        if moment is None:
-            return self.duration_s
-        at_s = self.times.at_s(moment, (*loc, key))
-        is_valid = at_s is not None and self.times.check_within_duration(at_s, (*loc, key), self.duration_s)
-        return at_s if is_valid else None
+        return (
+            self.duration_s if moment is None else self.times.within_s(moment, (*loc, key), self.duration_s)
+        )
 
     def _start_s(self, written: ClusterState, loc: Loc, tool: PlanCorosync, end_s: float) -> float:
         """Return the start of the period, or the time from which the counters apply."""
@@ -175,10 +173,8 @@ class ClusterReader(Reader):
         return self._running(selected, written, at_s) or selected
 
     def _selected(self, tool: PlanCorosync, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
-        found = self.names.who(written, loc, self.errors, everyone=tool.hosts)
-        if outsiders := [name for name in found if name not in tool.hosts]:
-            self.errors.add(loc, f"the cluster {tool.name} does not include {', '.join(outsiders)}")
-        return found
+        outside = f"the cluster {tool.name} does not include"
+        return self.names.who(written, loc, self.errors, everyone=tool.hosts, if_outside=outside)
 
     def _running(self, selected: tuple[str, ...], written: tuple[str, ...], at_s: float) -> tuple[str, ...]:
         """Remove the nodes that are off or stopped, if only a node group such as "all" selects them."""

@@ -1,5 +1,7 @@
 """Discovery expectations: which nodes find each other, and how quickly."""
 
+from functools import partial
+
 from _mcast.scenario.sections.expectations import Found
 from ..resolve.names import Loc
 from ..types.model import ExpectFound, Origin
@@ -27,12 +29,11 @@ class DiscoveryReader(Reader):
             message = f"{tool.name} runs {tool.program}, which does not perform peer discovery"
             self.errors.add((*loc, "found"), message)
             return None
-        hosts = self._nodes(tool, written.by, (*loc, "by"))
-        others = self._nodes(tool, written.others, (*loc, "others"))
-        if not hosts and len(self.errors) == before:
-            self.errors.add(
-                (*loc, "by"), '"by" selects no nodes; specify at least one node that performs the discovery'
-            )
+        outside = f"the discovery {tool.name} does not include"
+        select = partial(self.names.who, errors=self.errors, everyone=tool.hosts, if_outside=outside)
+        empty = '"by" selects no nodes; specify at least one node that performs the discovery'
+        hosts = select(written.by, (*loc, "by"), if_empty=empty)
+        others = select(written.others, (*loc, "others"))
         by_s = discovery_deadline_s(tool, hosts, written.within)
         self.times.check_within_duration(by_s, (*loc, "within"), self.duration_s)
         if len(self.errors) > before:
@@ -40,9 +41,3 @@ class DiscoveryReader(Reader):
         return ExpectFound(
             where=where, tool=tool.number, hosts=hosts, others=others, within_s=written.within, by_s=by_s
         )
-
-    def _nodes(self, tool: PlanDiscovery, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
-        found = self.names.who(written, loc, self.errors, everyone=tool.hosts)
-        if outsiders := [name for name in found if name not in tool.hosts]:
-            self.errors.add(loc, f"the discovery {tool.name} does not include {', '.join(outsiders)}")
-        return found

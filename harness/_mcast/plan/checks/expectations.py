@@ -60,7 +60,7 @@ from .connections import ConnectionReader
 from .programs import ProgramReader, implicit_expectations, program_window
 from .queriers import QuerierReader
 from .reader import Reader
-from .reports import ReportReader, bounds
+from .reports import ReportReader, bounds, share_bounds
 from .tables import TableReader
 lazy from .cluster_states import ClusterReader
 lazy from .discovered_nodes import DiscoveryReader
@@ -287,7 +287,7 @@ class Expectations:
             case Silence():
                 return self._silence(written, loc, where, subject, judged[0].period_s)
             case Load():
-                at_least, at_most = _bounds(written.at_least, written.at_most)
+                at_least, at_most = share_bounds(written.at_least, written.at_most)
                 return ExpectLoad(
                     where=where, subject=subject, share_at_least=at_least, share_at_most=at_most
                 )
@@ -314,7 +314,7 @@ class Expectations:
             case Outcome.NONE:
                 return ExpectDelivery(where=where, subject=subject, loss_at_least=1.0, loss_at_most=1.0)
             case LossResult(loss=loss):
-                at_least, at_most = _bounds(loss.at_least, loss.at_most)
+                at_least, at_most = share_bounds(loss.at_least, loss.at_most)
                 return ExpectDelivery(
                     where=where, subject=subject, loss_at_least=at_least, loss_at_most=at_most
                 )
@@ -343,11 +343,8 @@ class Expectations:
             names = self._names.expanded(sender, subject.senders)
             if not names:
                 self._errors.add(row_loc, f"{sender} does not send {stream.name}", key=True)
-            hears = self._names.who(receivers, row_loc, self._errors, everyone=everyone)
-            outsiders = [name for name in hears if name not in everyone]
-            if outsiders:
-                message = f"the receivers of this expectation do not include {', '.join(outsiders)}"
-                self._errors.add(row_loc, message)
+            outside = "the receivers of this expectation do not include"
+            hears = self._names.who(receivers, row_loc, self._errors, everyone=everyone, if_outside=outside)
             for name in names:
                 rows[name] = tuple(other for other in hears if other != name)
         judged = replace(subject, senders=tuple(rows))
@@ -399,16 +396,10 @@ class Expectations:
 
     def _stops(self, written: Stops, loc: Loc, where: Origin, subject: Subject) -> ExpectStop | None:
         place = (*loc, "between")
-        earliest_s = self._times.at_s(written.between[0], (*place, 0))
-        latest_s = self._times.at_s(written.between[1], (*place, 1))
-        if earliest_s is None or latest_s is None:
+        if (between_s := self._times.range_s(written.between, place)) is None:
             return None
-        if latest_s <= earliest_s:
-            self._errors.add(
-                place,
-                f"the end of the range ({seconds(latest_s)}) must be after its start ({seconds(earliest_s)})",
-            )
-        elif earliest_s < subject.from_s or latest_s >= subject.until_s:
+        earliest_s, latest_s = between_s
+        if earliest_s < subject.from_s or latest_s >= subject.until_s:
             window = f"{seconds(subject.from_s)} to {seconds(subject.until_s)}"
             self._errors.add(
                 place,
@@ -439,7 +430,7 @@ class Expectations:
             hint = '; a host with a program is a receiver only if you list it under "receivers"'
             message = f"no host ever joins {judged[0].name}{hint if self._programs else ''}"
             self._errors.add((*loc, key), message)
-        window = self._window(written, loc, min(stream.start_s for stream in judged), duration_s)
+        window = self._times.window_s(written, loc, min(stream.start_s for stream in judged), duration_s)
         if window is None:
             return None
         return Subject(
@@ -461,12 +452,8 @@ class Expectations:
             if audience is Audience.ROUTER_PORTS and not self._names.routers:
                 self._errors.add(loc, '"router-ports" selects no hosts because the network has no routers')
             return audience, ()
-        before = len(self._errors)
-        names = self._names.who(written, loc, self._errors, everyone=self._names.nodes)
-        if not names and len(self._errors) == before:
-            self._errors.add(
-                loc, "no hosts are selected; use members, non-members, router-ports or host names"
-            )
+        empty = "no hosts are selected; use members, non-members, router-ports or host names"
+        names = self._names.who(written, loc, self._errors, everyone=self._names.nodes, if_empty=empty)
         return Audience.NAMED, names
 
     def _senders(
@@ -475,43 +462,15 @@ class Expectations:
         everyone = tuple(dict.fromkeys(sender for stream in judged for sender in stream.senders))
         if isinstance(written, Load):
             return everyone
-        before = len(self._errors)
-        place = (*loc, "senders")
-        senders = self._names.who(written.senders, place, self._errors, everyone=everyone)
-        known = frozenset(everyone)
-        outsiders = [sender for sender in senders if sender not in known]
-        if outsiders:
-            self._errors.add(place, f"{judged[0].name} is not sent by {', '.join(outsiders)}")
-        elif not senders and everyone and len(self._errors) == before:
-            self._errors.add(
-                place, f"no senders are selected; {judged[0].name} is sent by {', '.join(everyone)}"
-            )
-        return senders
-
-    def _window(
-        self, written: Window, loc: Loc, start_s: float, duration_s: float
-    ) -> tuple[float, float] | None:
-        from_s: float | None = start_s
-        opens = (*loc, "from" if written.opens is None else written.opens[0])
-        if written.opens is not None:
-            from_s = self._times.at_s(written.opens[1], opens)
-        until_s: float | None = duration_s
-        if written.until is not None:
-            until_s = self._times.at_s(written.until, (*loc, "until"))
-        if from_s is None or until_s is None:
-            return None
-        if until_s <= from_s and (written.until is not None or from_s <= duration_s):
-            place = (*loc, "until") if written.until is not None else loc
-            self._errors.add(
-                place,
-                f"the time window is empty: it starts at {seconds(from_s)} and ends at {seconds(until_s)}",
-            )
-            return None
-        in_time = (
-            self._times.check_within_duration(from_s, opens, duration_s),
-            self._times.check_within_duration(until_s, (*loc, "until"), duration_s),
+        name = judged[0].name
+        return self._names.who(
+            written.senders,
+            (*loc, "senders"),
+            self._errors,
+            everyone=everyone,
+            if_outside=f"{name} is not sent by",
+            if_empty=f"no senders are selected; {name} is sent by {', '.join(everyone)}" if everyone else "",
         )
-        return (from_s, until_s) if all(in_time) else None
 
     def _check_evidence(self, judged: Iterable[PlanStream], from_s: float, until_s: float, loc: Loc) -> None:
         """Check that each stream sends at least one datagram in the expectation's time window.
@@ -550,7 +509,3 @@ def _delay_bounds(written: DelayLimits | None) -> DelayBounds | None:
         at_most_s=written.at_most or UNBOUNDED,
         percentile=written.percentile,
     )
-
-
-def _bounds(at_least: float | None, at_most: float | None) -> tuple[float, float]:
-    return (0.0 if at_least is None else at_least), (1.0 if at_most is None else at_most)

@@ -5,7 +5,6 @@ from ipaddress import ip_address
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.sections.expectations import Queries, RouterState
-from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..topology.vlans import domains
 from ..types.by_protocol import ByProtocol
@@ -28,7 +27,7 @@ class QuerierReader(Reader):
         return self._router(written, loc, where)
 
     def _router(self, written: RouterState, loc: Loc, where: Origin) -> ExpectTables | None:
-        at_s = self.times.at_s(written.at, (*loc, "at"))
+        at_s = self.times.within_s(written.at, (*loc, "at"), self.duration_s)
         place = (*loc, "router")
         if self._is_switch(written.router):
             self.errors.add(
@@ -38,11 +37,7 @@ class QuerierReader(Reader):
         known = self.names.known("router", written.router, self.names.hosts, place, self.errors)
         name = self.names.canonical(written.router)
         host = next((candidate for candidate in self.network.hosts if known and candidate.name == name), None)
-        if (
-            at_s is None
-            or host is None
-            or not self.times.check_within_duration(at_s, (*loc, "at"), self.duration_s)
-        ):
+        if at_s is None or host is None:
             return None
         seen = {Dialect.IGMP: written.querier, Dialect.MLD: written.mld_querier}
         for dialect, key in _KEYS.items():
@@ -74,12 +69,9 @@ class QuerierReader(Reader):
                 f"queries can only be counted on hosts; specify a host that is connected to {switches[0]}",
             )
             return None
-        hosts = self.names.who(written.queries, place, self.errors, everyone=self.names.nodes)
-        if not hosts and len(self.errors) == before:
-            self.errors.add(
-                place, "no hosts are selected; specify at least one host on which to count queries"
-            )
-        window = self._window(written, loc)
+        empty = "no hosts are selected; specify at least one host on which to count queries"
+        hosts = self.names.who(written.queries, place, self.errors, everyone=self.names.nodes, if_empty=empty)
+        window = self.times.window_s(written, loc, 0.0, self.duration_s)
         addresses = None
         if written.source is not None:
             addresses = self._addresses(written.source, written.dialect, (*loc, "source"))
@@ -101,23 +93,6 @@ class QuerierReader(Reader):
 
     def _is_switch(self, name: str) -> bool:
         return name in self.names.switches or name in self.names.domains
-
-    def _window(self, written: Queries, loc: Loc) -> tuple[float, float] | None:
-        from_s: float | None = 0.0
-        if written.opens is not None:
-            from_s = self.times.at_s(written.opens[1], (*loc, written.opens[0]))
-        until_s: float | None = self.duration_s
-        if written.until is not None:
-            until_s = self.times.at_s(written.until, (*loc, "until"))
-        if from_s is None or until_s is None:
-            return None
-        if until_s <= from_s:
-            place = loc if written.until is None else (*loc, "until")
-            text = f"the time window is empty: it starts at {seconds(from_s)} and ends at {seconds(until_s)}"
-            self.errors.add(place, text)
-            return None
-        in_time = self.times.check_within_duration(until_s, (*loc, "until"), self.duration_s)
-        return (from_s, until_s) if in_time else None
 
     def _addresses(self, source: str, dialect: Dialect, loc: Loc) -> tuple[Address, ...]:
         """Resolve ``source``, a literal address or a device name, to query source addresses."""

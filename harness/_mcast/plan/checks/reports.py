@@ -5,7 +5,7 @@ Each expectation specifies the reporting hosts, their peers and the bounds on th
 
 import math
 
-from _mcast.scenario.sections.expectations import Bounds, Loss, Reports
+from _mcast.scenario.sections.expectations import Bounds, Reports
 from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..types.model import UNBOUNDED, ExpectReport, Origin
@@ -28,9 +28,9 @@ class ReportReader(Reader):
             return None
         self._check_cast(tool, written, loc)
         self._check_time(tool, loc)
-        hosts = self._hosts(tool, written, loc)
+        hosts = self._select(written.to, tool.hosts, (*loc, "to"), f"{tool.name} does not run on")
         peers = self._peers(tool, written, hosts, loc)
-        last_s = self._last(written, loc)
+        last_s = None if written.last is None else self.times.range_s(written.last, (*loc, "last"))
         if len(self.errors) > before:
             return None
         return ExpectReport(
@@ -40,7 +40,7 @@ class ReportReader(Reader):
             hosts=hosts,
             peers=peers,
             ended_by_s=min(self.duration_s, ended_by_s(tool, self.speed)),
-            loss=_shares(written.loss),
+            loss=None if written.loss is None else share_bounds(written.loss.at_least, written.loss.at_most),
             duplicates=bounds(written.duplicates),
             first=bounds(written.first),
             last_s=last_s,
@@ -71,12 +71,6 @@ class ReportReader(Reader):
                 f"{tool.name} is stopped at {end}, but needs until {until} to send all of its requests",
             )
 
-    def _hosts(self, tool: PlanTool, written: Reports, loc: Loc) -> tuple[str, ...]:
-        place = (*loc, "to")
-        hosts = self.names.who(written.to, place, self.errors, everyone=tool.hosts)
-        self._check_selection(hosts, tool.hosts, place, f"{tool.name} does not run on")
-        return hosts
-
     def _peers(self, tool: PlanTool, written: Reports, hosts: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
         """Return the peers whose statistics a ``reports`` expectation checks.
 
@@ -88,44 +82,21 @@ class ReportReader(Reader):
                 return ()
             return self.names.who(written.senders, place, self.errors, everyone=self.names.nodes)
         known_peers = tuple(dict.fromkeys(peer for host in tool.hosts for peer in tool.peers_of(host)))
-        peers = self.names.who(written.senders, place, self.errors, everyone=known_peers)
-        self._check_selection(peers, known_peers, place, f"{tool.name} does not send requests to")
+        peers = self._select(written.senders, known_peers, place, f"{tool.name} does not send requests to")
         if len(hosts) == 1 and peers == hosts:
             self.errors.add(place, "a node does not report on itself; specify a different sender")
         return peers
 
-    def _check_selection(
-        self, named: tuple[str, ...], known: tuple[str, ...], place: Loc, prefix: str
-    ) -> None:
-        outsiders = [name for name in named if name not in known]
-        if outsiders:
-            self.errors.add(place, f"{prefix} {', '.join(outsiders)}")
-        elif not named and known:
-            self.errors.add(place, f"no nodes are selected; available: {', '.join(known)}")
-
-    def _last(self, written: Reports, loc: Loc) -> tuple[float, float] | None:
-        if written.last is None:
-            return None
-        place = (*loc, "last")
-        begin_s, end_s = (
-            self.times.at_s(moment, (*place, index)) for index, moment in enumerate(written.last)
-        )
-        if begin_s is None or end_s is None:
-            return None
-        if end_s <= begin_s:
-            self.errors.add(
-                place, f"the end of the range ({seconds(end_s)}) must be after its start ({seconds(begin_s)})"
-            )
-        return begin_s, end_s
+    def _select(
+        self, written: tuple[str, ...], known: tuple[str, ...], loc: Loc, outside: str
+    ) -> tuple[str, ...]:
+        empty = f"no nodes are selected; available: {', '.join(known)}" if known else ""
+        return self.names.who(written, loc, self.errors, everyone=known, if_outside=outside, if_empty=empty)
 
 
-def _shares(written: Loss | None) -> tuple[float, float] | None:
-    if written is None:
-        return None
-    return (
-        0.0 if written.at_least is None else written.at_least,
-        1.0 if written.at_most is None else written.at_most,
-    )
+def share_bounds(at_least: float | None, at_most: float | None) -> tuple[float, float]:
+    """Return the lower and upper bound of a share, which default to 0 and 1."""
+    return at_least or 0.0, 1.0 if at_most is None else at_most
 
 
 def bounds(written: Bounds | None) -> tuple[int, int] | None:

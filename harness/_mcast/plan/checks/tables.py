@@ -18,9 +18,7 @@ class TableReader(Reader):
 
     def read(self, written: SwitchState, loc: Loc, where: Origin) -> ExpectTables | None:
         """Resolve a switch state expectation. Return None if the switch or the time is invalid."""
-        at_s = self.times.at_s(written.at, (*loc, "at"))
-        if at_s is not None and not self.times.check_within_duration(at_s, (*loc, "at"), self.duration_s):
-            at_s = None
+        at_s = self.times.within_s(written.at, (*loc, "at"), self.duration_s)
         name = one_domain(written.switch, self.names, (*loc, "switch"), self.errors)
         switches = self.network.at(at_s or 0.0).switches
         switch = next((candidate for candidate in switches if candidate.name == name), None)

@@ -214,12 +214,21 @@ class Names:
         return group if group and set(group) <= set(among) else ()
 
     def who(
-        self, who: tuple[str, ...], loc: Loc, errors: ErrorCollector, *, everyone: tuple[str, ...]
+        self,
+        who: tuple[str, ...],
+        loc: Loc,
+        errors: ErrorCollector,
+        *,
+        everyone: tuple[str, ...],
+        if_outside: str = "",
+        if_empty: str = "",
     ) -> tuple[str, ...]:
         """Resolve a list of host names, preserving order and removing duplicates.
 
-        "all" expands to ``everyone``, and "-name" excludes a host.
+        "all" expands to ``everyone``, and "-name" excludes a host. ``if_outside`` starts the error about
+        hosts that are not in ``everyone``, and ``if_empty`` is the error about an empty selection.
         """
+        before = len(errors)
         chosen: dict[str, None] = {}
         for index, word in enumerate(who):
             name = word.removeprefix("-")
@@ -234,6 +243,10 @@ class Names:
                     chosen.pop(host, None)
                 else:
                     chosen[host] = None
+        if if_outside and (outsiders := chosen.keys() - everyone):
+            errors.add(loc, f"{if_outside} {', '.join(name for name in chosen if name in outsiders)}")
+        if if_empty and not chosen and len(errors) == before:
+            errors.add(loc, if_empty)
         return tuple(chosen)
 
     def known(self, kind: str, name: str, among: tuple[str, ...], loc: Loc, errors: ErrorCollector) -> bool:

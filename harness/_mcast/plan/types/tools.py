@@ -3,6 +3,7 @@
 Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the subclasses.
 """
 
+import math
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import Any, ClassVar, Self
@@ -68,12 +69,12 @@ class PlanTool(ABC):
         """The policy of the fencing software that a lab runs on the tool's hosts, if any."""
         return None
 
-    @abstractmethod
     def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return the peers for which the tool on a host reports statistics.
+        """Return the peers for which the tool on a host reports statistics, by default all other hosts.
 
         Return an empty tuple if the tool accepts datagrams from any sender.
         """
+        return tuple(name for name in self.hosts if name != host)
 
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
@@ -119,9 +120,9 @@ class PlanTool(ABC):
         return 0.0
 
     @property
-    @abstractmethod
     def asks_until_s(self) -> float:
         """The time by which all requests have been sent, or infinity if the tool runs until interrupted."""
+        return math.inf
 
     @property
     def waits_s(self) -> float:

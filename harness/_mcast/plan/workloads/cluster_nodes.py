@@ -19,10 +19,6 @@ class PlanClusterNodes(PlanTool, ABC):
     port: int
     starts: tuple[tuple[str, float], ...]
 
-    def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return all cluster nodes other than ``host``."""
-        return tuple(name for name in self.hosts if name != host)
-
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
         """The (host, UDP port) pairs that the cluster program uses. All nodes use the same port number."""

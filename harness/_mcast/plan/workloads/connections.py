@@ -54,9 +54,5 @@ def _times_s(scenario: Scenario, name: str, written: Connections, times: TimeRes
     for index, expectation in enumerate(scenario.expect):
         if isinstance(expectation, Connects) and expectation.connects == name:
             places.append((expectation.at, ("expect", index, "at")))
-    found = set()
-    for moment, loc in places:
-        at_s = times.at_s(moment, loc)
-        if at_s is not None and times.check_within_duration(at_s, loc, scenario.duration or math.inf):
-            found.add(at_s)
-    return tuple(sorted(found))
+    found = [times.within_s(moment, loc, scenario.duration or math.inf) for moment, loc in places]
+    return tuple(sorted({at_s for at_s in found if at_s is not None}))

@@ -3,7 +3,6 @@
 The nodes form a Totem ring, and an application sends messages to all nodes in the ring.
 """
 
-import math
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
@@ -246,14 +245,6 @@ class PlanCorosync(CorosyncFields):
         A node must wait for the token before sending, and the token rotates several times per second.
         """
         return _ROTATION_S
-
-    @property
-    def asks_until_s(self) -> float:
-        """The time at which corosync stops sending messages.
-
-        The value is infinity, because corosync runs until it is stopped.
-        """
-        return math.inf
 
     @property
     def waits_s(self) -> float:

@@ -1,6 +1,5 @@
 """Planning for cluster nodes that discover each other at startup."""
 
-import math
 from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
@@ -62,14 +61,6 @@ class PlanDiscovery(PlanClusterNodes):
     def period_s(self) -> float:
         """The interval between a node's requests."""
         return self.interval_s
-
-    @property
-    def asks_until_s(self) -> float:
-        """The time at which the discovery tool stops sending.
-
-        The value is infinity, because the tool replies to requests until it is stopped.
-        """
-        return math.inf
 
     @property
     def heard_group(self) -> Address:

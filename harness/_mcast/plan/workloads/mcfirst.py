@@ -1,6 +1,5 @@
 """Planning for mcfirst, which listens to a group without sending any requests."""
 
-import math
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
@@ -59,11 +58,6 @@ class PlanMcfirst(PlanTool):
     def period_s(self) -> float:
         """The nominal interval between received datagrams, which is used to record them as a series."""
         return _PERIOD_S
-
-    @property
-    def asks_until_s(self) -> float:
-        """The time at which mcfirst finishes. This is infinity, because datagrams may arrive at any time."""
-        return math.inf
 
     @property
     def heard_group(self) -> Address:

@@ -65,10 +65,6 @@ class PlanOmping(PlanTool):
             hops=written.ttl,
         )
 
-    def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return all nodes that run omping, other than ``host``."""
-        return tuple(name for name in self.hosts if name != host)
-
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
         """The (host, UDP port) pairs that omping uses. All nodes use the same port number."""

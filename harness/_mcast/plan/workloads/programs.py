@@ -25,10 +25,8 @@ def plan_programs(
         for key, paths in (("files", written.files), ("private", written.private), ("logs", written.logs)):
             for path in (path for path in paths if not PurePosixPath(path).is_absolute()):
                 errors.add((*loc, key), f"{path} is a relative path; specify an absolute path on the node")
-        before = len(errors)
-        chosen = names.who(written.on, (*loc, "on"), errors, everyone=names.nodes)
-        if not chosen and len(errors) == before:
-            errors.add((*loc, "on"), f"no hosts are selected to run {name}")
+        empty = f"no hosts are selected to run {name}"
+        chosen = names.who(written.on, (*loc, "on"), errors, everyone=names.nodes, if_empty=empty)
         argv_key, words = ("run", written.run) if written.args is None else ("args", written.args)
         argv = [_spelling(variant.tree, (*loc, argv_key, index), word) for index, word in enumerate(words)]
         environment = {
@@ -94,11 +92,8 @@ def hosts_of_program(
         errors.add_unknown(locs[0], "program", name, tuple(dict.fromkeys(item.name for item in programs)))
         return ()
     before = len(errors)
-    hosts = names.who(selection, locs[1], errors, everyone=everyone)
-    if outsiders := [host for host in hosts if host not in everyone]:
-        errors.add(locs[1], f"{name} does not run on {', '.join(outsiders)}")
-    elif not hosts and len(errors) == before:
-        errors.add(locs[1], f"no hosts are selected; {name} runs on {', '.join(everyone)}")
+    outside, empty = f"{name} does not run on", f"no hosts are selected; {name} runs on {', '.join(everyone)}"
+    hosts = names.who(selection, locs[1], errors, everyone=everyone, if_outside=outside, if_empty=empty)
     return hosts if len(errors) == before else ()
 
 

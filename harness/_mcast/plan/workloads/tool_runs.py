@@ -4,7 +4,6 @@ Like streams, tools are first planned without an end time. :func:`finish_tools` 
 duration of the scenario is known.
 """
 
-import math
 from collections.abc import Iterable
 from dataclasses import replace
 from itertools import combinations
@@ -13,7 +12,6 @@ from _mcast.scenario.model import Scenario
 from _mcast.scenario.sections.timeline import Step
 from _mcast.scenario.sections.tools import ToolUse
 from _mcast.scenario.sections.traffic import version_of
-from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..types.devices import PlanHost
@@ -48,7 +46,9 @@ def plan_tools(
         if not isinstance(written, ToolUse):
             continue
         loc: Loc = ("traffic", name)
-        start_s, stop_s = _times(written, loc, times, errors)
+        start_s, stop_s = times.traffic_times_s(name, written.start, written.stop)
+        if (timeout_s := getattr(written, "timeout", None)) is not None:
+            stop_s = min(stop_s, start_s + timeout_s)
         if written.tool == Made.SYSTEM.value and scenario.speed != 1:
             message = f"an installed program runs in real time, so speed must be 1, not {scenario.speed:g}"
             errors.add((*loc, "tool"), message)
@@ -91,20 +91,6 @@ def _margin_s(speed: float) -> float:
 def finish_tools(tools: Iterable[PlanTool], duration_s: float) -> tuple[PlanTool, ...]:
     """Return the tools with their stop times limited to the end of the scenario."""
     return tuple(replace(tool, stop_s=min(tool.stop_s, duration_s)) for tool in tools)
-
-
-def _times(written: ToolUse, loc: Loc, times: TimeResolver, errors: ErrorCollector) -> tuple[float, float]:
-    start_s = times.at_s(written.start, (*loc, "start"))
-    stop_s = math.inf if written.stop is None else times.at_s(written.stop, (*loc, "stop"))
-    if start_s is None or stop_s is None:
-        return 0.0, math.inf
-    if stop_s <= start_s:
-        errors.add(
-            (*loc, "stop"),
-            f"the stop time ({seconds(stop_s)}) must be after the start time ({seconds(start_s)})",
-        )
-    timeout_s = getattr(written, "timeout", None)
-    return start_s, stop_s if timeout_s is None else min(stop_s, start_s + timeout_s)
 
 
 def _check_ports(tools: Iterable[PlanTool], speed: float, errors: ErrorCollector) -> None:

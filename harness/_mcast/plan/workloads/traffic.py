@@ -5,7 +5,6 @@ expectations about the stream. :func:`finish` then sets the end time and the non
 is recorded.
 """
 
-import math
 from collections.abc import Container, Iterator, Mapping
 from dataclasses import replace
 
@@ -13,14 +12,10 @@ from _mcast.net.protocols.firewall.packet import UDP, VRRP
 from _mcast.scenario.sections.connections import Connections
 from _mcast.scenario.sections.tools import ToolUse
 from _mcast.scenario.sections.traffic import Bulk, Mesh, Stream, Traffic
-from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver
 from ..types.model import Cast, PlanStream
 from ..types.tools import PlanTool
-
-NO_END_S = math.inf
-"""The placeholder for a stream's end time, used until the actual end time is known."""
 
 
 class Streams:
@@ -88,7 +83,7 @@ def plan_streams(
     for name, written in traffic.items():
         if isinstance(written, ToolUse | Bulk | Connections):
             continue
-        start_s, stop_s = _times(name, written, times, errors)
+        start_s, stop_s = times.traffic_times_s(name, written.start, written.stop)
         streams: tuple[PlanStream, ...]
         if isinstance(written, Mesh):
             streams = _mesh(name, written, start_s, stop_s, names, errors)
@@ -102,33 +97,15 @@ def plan_streams(
     return tuple(replace(stream, number=number) for number, stream in enumerate(found, start=1))
 
 
-def bulk_times(
-    traffic: dict[str, Traffic], times: TimeResolver, errors: ErrorCollector
-) -> dict[str, tuple[float, float]]:
+def bulk_times(traffic: dict[str, Traffic], times: TimeResolver) -> dict[str, tuple[float, float]]:
     """Return the start and stop times of each bulk flow."""
     flows = ((name, written) for name, written in traffic.items() if isinstance(written, Bulk))
-    return {name: _times(name, written, times, errors) for name, written in flows}
+    return {name: times.traffic_times_s(name, written.start, written.stop) for name, written in flows}
 
 
 def plan_marks(traffic: dict[str, Traffic]) -> tuple[tuple[str, int], ...]:
     """Return the name and DSCP of each traffic entry that is marked."""
     return tuple((name, dscp) for name, written in traffic.items() if (dscp := getattr(written, "dscp", 0)))
-
-
-def _times(
-    name: str, written: Stream | Mesh | Bulk, times: TimeResolver, errors: ErrorCollector
-) -> tuple[float, float]:
-    loc: Loc = ("traffic", name)
-    start_s = times.at_s(written.start, (*loc, "start"))
-    stop_s = NO_END_S if written.stop is None else times.at_s(written.stop, (*loc, "stop"))
-    if start_s is None or stop_s is None:
-        start_s, stop_s = 0.0, NO_END_S
-    elif stop_s <= start_s:
-        errors.add(
-            (*loc, "stop"),
-            f"the stop time of {name} ({seconds(stop_s)}) must be after its start time ({seconds(start_s)})",
-        )
-    return start_s, stop_s
 
 
 def _phases(stream: PlanStream, starts: Mapping[str, float]) -> Iterator[PlanStream]:
@@ -161,10 +138,8 @@ def _stream(
     name: str, written: Stream, start_s: float, stop_s: float, names: Names, errors: ErrorCollector
 ) -> PlanStream:
     loc: Loc = ("traffic", name)
-    before = len(errors)
-    senders = names.who(written.senders, (*loc, "senders"), errors, everyone=names.nodes)
-    if not senders and len(errors) == before:
-        errors.add((*loc, "senders"), f"no host sends {name}")
+    empty = f"no host sends {name}"
+    senders = names.who(written.senders, (*loc, "senders"), errors, everyone=names.nodes, if_empty=empty)
     protocol, port = (VRRP, 0) if written.pattern == "keepalived" else (UDP, written.port)
     if protocol == VRRP and "port" in written.model_fields_set:
         errors.add((*loc, "port"), 'VRRP (IP protocol 112) has no ports; remove "port"', key=True)

@@ -20,16 +20,6 @@ _XML = re.compile(r"<\?xml\b[^>]*>|<!DOCTYPE\b|<cluster\b")
 _TYPOGRAPHIC = str.maketrans({**dict.fromkeys("\u201c\u201d\u201e\u201f\u2033", '"'), "\u2013": "-"})
 
 
-def read_file(file: Path) -> ClusterConfig:
-    """Read a configuration from a file. Raises ScenarioError."""
-    try:
-        data = file.read_bytes()
-    except OSError as error:
-        message = f"cannot read the file: {error.strerror}"
-        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
-    return read(data, file)
-
-
 @lru_cache(maxsize=16)  # Every plan of a scenario parses the same embedded configuration.
 def read(data: bytes | str, file: Path) -> ClusterConfig:
     """Parse a configuration. ``file`` is only used in error locations. Raises ScenarioError."""

@@ -6,7 +6,7 @@ import zipfile
 import pytest
 
 from _mcast.errors import ScenarioError
-from _mcast.scenario.cluster_config.read import read_file
+from _mcast.scenario.cluster_config.read import read
 from _mcast_site.ingest.bundles import InputFileError, open_inputs
 from support.sites.encodings import UNSUPPORTED_ENCODINGS
 from tests.unit.ingest.bundles.bundle_samples import COROSYNC, SWITCH
@@ -62,4 +62,4 @@ def test_cluster_configuration_of_a_scenario_is_rejected_with_the_cause(tmp_path
     file.write_bytes((mark + COROSYNC).encode(encoding))
 
     with pytest.raises(ScenarioError, match="save it as UTF-8"):
-        read_file(file)
+        read(file.read_bytes(), file)

@@ -9,7 +9,7 @@ import pytest
 from _mcast.config.cluster import Program, Transport
 from _mcast.errors import ScenarioError
 from _mcast.net.protocols.totem.group import group_of
-from _mcast.scenario.cluster_config.read import MAX_BYTES, read, read_file
+from _mcast.scenario.cluster_config.read import MAX_BYTES, read
 
 FILE = Path("corosync.conf")
 COROSYNC = """\
@@ -101,7 +101,7 @@ def test_cluster_conf_is_parsed():
 def test_editor_encodings_and_paste_artefacts_are_tolerated(text, saved, tmp_path):
     file = tmp_path / "saved.conf"
     file.write_bytes(saved(text))
-    assert read_file(file) == read(text, file)
+    assert read(file.read_bytes(), file) == read(text, file)
 
 
 def test_prompt_and_typographic_quotes_are_tolerated():
