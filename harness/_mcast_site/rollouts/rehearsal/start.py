@@ -16,5 +16,5 @@ def compare_start(trial: ProcedureTrial, old: Site) -> list[Assumption]:
     measured = None if has_hidden_split(start.state) else trial.results[0].symptom
     actions: set[StepAction] = set()
     for transition in trial.procedure.transitions:
-        actions.update(operation.action for operation in transition.step.operations)
+        actions |= transition.step.actions
     return start_mismatches(start, old, keeps_connections=actions <= _KEEP_CONNECTIONS, measured=measured)

@@ -408,7 +408,7 @@ def _differences_from_site(rollout: Rollout, slots: Sequence[Slot], why_derived:
     actions: set[StepAction] = set()
     restarts_card = has_quorum_device = False
     for slot in slots:
-        actions.update(operation.action for operation in slot.transition.step.operations)
+        actions |= slot.transition.step.actions
         if slot.phases and slot.phases[0].state.outage.cards:
             restarts_card = True
         if any(config.quorum.device for config in slot.transition.after.running.values()):

@@ -144,7 +144,8 @@ def _profile_updates(interface: ActiveInterface, profile: str, restarts: Restart
     elif change.is_live_bridge(name):
         # Older versions cannot reapply these options, and a new activation would detach the guests.
         yield f"{reapply} {_IF_PRESENT}"
-        yield from _address_changes(change.previous(name), interface)
+        yield from _removals(change.previous(name), interface)
+        yield from _additions(change.previous(name), interface)
     elif name in restarts.edited:
         if name in restarts.interrupted:
             yield f"{reapply} || {_profile_activation(profile)}"
@@ -377,10 +378,6 @@ def _shutdowns(change: NetworkChange) -> Iterator[str]:
         if is_card:
             name = quote(interface.name)
             yield f"ls /sys/class/net/{name} | grep -q ^upper_ || ip link set dev {name} down"
-
-
-def _address_changes(old: ActiveInterface, new: ActiveInterface) -> list[str]:
-    return [*_removals(old, new), *_additions(old, new)]
 
 
 def _removals(old: ActiveInterface, new: ActiveInterface) -> Iterator[str]:

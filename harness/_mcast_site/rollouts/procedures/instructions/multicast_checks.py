@@ -67,8 +67,7 @@ def multicast_checks(
 
     ``working`` and ``unstable`` are the results of a lab, as in ``step_instructions``.
     """
-    after = transition.after
-    actions = {operation.action for operation in transition.step.operations}
+    after, actions = transition.after, transition.step.actions
     is_local = bool(actions) and actions <= _LOCAL_ACTIONS
     # A restart may end at any time, so its checks follow the next step.
     if is_local or after.restarting:

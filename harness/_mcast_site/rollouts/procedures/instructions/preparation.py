@@ -4,10 +4,9 @@ A remote console often cannot paste, so the operator then has to type only one s
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 
 from _mcast_site.changes.needs.access import nodes_without_ssh
-from ..ordering.steps import StepAction, StepTransition, perform
+from ..ordering.steps import StepAction, StepTransition, state_within
 from .model import CommandBlock
 from .networks import split_host_change
 
@@ -46,8 +45,7 @@ def _find_cutting_step(procedure: Sequence[StepTransition], index: int, node: st
     transition = procedure[index]
     operations = transition.step.operations
     position = [(each.action, each.device) for each in operations].index((StepAction.NETWORK, node))
-    step_so_far = replace(transition.step, operations=operations[:position])
-    if node not in nodes_without_ssh(perform(transition.before, step_so_far).after):
+    if node not in nodes_without_ssh(state_within(transition, position)):
         return None
     host = transition.before.hosts.get(node)
     for earlier in range(index, -1, -1):

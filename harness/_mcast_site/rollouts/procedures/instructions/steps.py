@@ -7,7 +7,7 @@ from itertools import groupby
 
 from _mcast_site.changes.needs.state import SiteState
 from ..ordering.assessments import assessment_of
-from ..ordering.steps import Operation, StepAction, StepTransition, perform
+from ..ordering.steps import Operation, StepAction, StepTransition, perform, state_within
 from .cluster.checks import health_blocks, health_checks
 from .cluster.firewall_service import with_firewall_stopped
 from .cluster.guests import uplink_notes
@@ -169,11 +169,9 @@ def _cable_moves(before: SiteState, after: SiteState) -> tuple[CommandBlock, ...
 
 def _partial_states(transition: StepTransition) -> Iterator[SiteState]:
     """Yield the states within a step, because an operator enters its commands on one device at a time."""
-    operations = transition.step.operations
-    for count, operation in enumerate(operations[:-1], 1):
+    for count, operation in enumerate(transition.step.operations[:-1], 1):
         if operation.action in _CONNECTIVITY_ACTIONS:
-            step_so_far = replace(transition.step, operations=operations[:count])
-            yield perform(transition.before, step_so_far).after
+            yield state_within(transition, count)
 
 
 def _merged(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:

@@ -6,7 +6,7 @@ from functools import cached_property
 from typing import NamedTuple
 
 from _mcast.secrets import HIDDEN, redact_rules
-from _mcast_site.changes.change_check.line_diff import changed_settings
+from _mcast_site.changes.change_check.line_diff import SettingChange, changed_settings
 from _mcast_site.changes.needs.ignored_lines import stanza_of
 from _mcast_site.ingest.configs.hooks import hooks_by_line
 from _mcast_site.ingest.live_commands import is_covered
@@ -91,14 +91,19 @@ class NetworkChange:
                 names.add(name)
         return names
 
+    @cached_property
+    def _changed_settings(self) -> list[tuple[Host, SettingChange]]:
+        """The changed settings, each with the version of the host that contains its line."""
+        if not (self.before.configuration and self.after.configuration):
+            return []
+        changes = changed_settings(self.before.configuration, self.after.configuration)
+        return [(self.before if change.kind == "removed" else self.after, change) for change in changes]
+
     def _interfaces_with_unknown_lines(self) -> set[str]:
         """Return the interfaces with a changed line that the parser does not use, such as a hook."""
-        if not (self.before.configuration and self.after.configuration):
-            return set()
         names: set[str] = set()
-        for change in changed_settings(self.before.configuration, self.after.configuration):
+        for host, change in self._changed_settings:
             setting = change.setting
-            host = self.before if change.kind == "removed" else self.after
             is_route = any(route.line == setting.line.number for route in host.routes)
             has_failed = change.kind == "removed" and setting.line.number in host.device.ineffective_hooks
             if setting.is_used or is_route or has_failed:
@@ -128,12 +133,7 @@ class NetworkChange:
         """Whether the live commands already have the effect of every changed line."""
         if not (self._live_commands and self.before.configuration and self.after.configuration):
             return False
-        for change in changed_settings(self.before.configuration, self.after.configuration):
-            if not self._is_live_hook(
-                self.before if change.kind == "removed" else self.after, change.setting.line
-            ):
-                return False
-        return True
+        return all(self._is_live_hook(host, change.setting.line) for host, change in self._changed_settings)
 
     def only_stores_live_values(self, path: str) -> bool:
         """Return whether a path is that of a sysctl file in which only the live commands' settings differ."""
@@ -152,11 +152,9 @@ class NetworkChange:
     def hook_rules(self, kind: str) -> list[RuleCommands]:
         """Return the rules of the "added" or "removed" hooks that need no restart."""
         rules: list[RuleCommands] = []
-        if not (self.before.configuration and self.after.configuration):
-            return rules
-        host, active = (self.before, self.old) if kind == "removed" else (self.after, self.new)
-        assert host.configuration is not None
-        for change in changed_settings(self.before.configuration, self.after.configuration):
+        active = self.old if kind == "removed" else self.new
+        for host, change in self._changed_settings:
+            assert host.configuration is not None
             line = change.setting.line
             rule = _hook_rule(host, line, kind) if change.kind == kind else None
             if rule is not None and stanza_of(host.configuration, line) in active:

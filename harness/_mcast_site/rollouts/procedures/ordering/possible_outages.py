@@ -15,7 +15,7 @@ def may_lose_quorum(transition: StepTransition, outage: Outage, length_s: float)
     if outage == Outage():
         return False
     after = transition.after
-    afterwards = TransientPhase(from_s=0.0, until_s=length_s, state=after, cause="")
+    afterwards = TransientPhase(until_s=length_s, state=after, cause="")
     quorate_after = assessment_of(after).membership.quorate
     lasting = assessment_of(transition.before).membership.quorate & quorate_after
     for phase in (afterwards, *list_phases(transition)):

@@ -45,6 +45,14 @@ class _StepRecorder:
         """Perform a step."""
         self.transitions.append(perform(self.state, step))
 
+    def change_devices(self, goal: Goal) -> None:
+        """Change the switches and then the hosts, apart from the files in /etc/pve."""
+        for name in {**self._start.switches, **goal.state.switches}:
+            if differences.switch_differs(self._start, goal.state, name):
+                self.add(goal.verb, name)
+        for words in _host_steps(self.state, goal.state):
+            self.add(goal.verb, *words)
+
 
 def with_outsiders_stopped(parser: StepParser, start: SiteState, goal: Goal) -> RolloutProcedure | None:
     """Return a repair during which the nodes without quorum are stopped, or None if there is no safe one.
@@ -57,11 +65,7 @@ def with_outsiders_stopped(parser: StepParser, start: SiteState, goal: Goal) -> 
         return None
     rollout = _StepRecorder(parser, start)
     rollout.add("stop", "corosync", "on", *outsiders)
-    for name in {**start.switches, **goal.state.switches}:
-        if differences.switch_differs(start, goal.state, name):
-            rollout.add(goal.verb, name)
-    for words in _host_steps(rollout.state, goal.state):
-        rollout.add(goal.verb, *words)
+    rollout.change_devices(goal)
     remainder = OrderSearch(parser, goal).run(rollout.state)
     transitions = (*rollout.transitions, *remainder.transitions)
     if remainder.harm or not _is_safe(transitions):
@@ -200,23 +204,17 @@ def _full_stop(
     parser: StepParser, start: SiteState, goal: Goal, first: Sequence[str]
 ) -> tuple[StepTransition, ...]:
     """Return the steps of a full stop. ``first`` holds the words of a step that precedes it, if any."""
-    target, verb = goal.state, goal.verb
     rollout = _StepRecorder(parser, start)
     if first:
         rollout.add(*first)
     if start.running:
         rollout.add("stop", "corosync", "on", "all")
 
-    all_switches = {**start.switches, **target.switches}
-    for name in all_switches:
-        if differences.switch_differs(start, target, name):
-            rollout.add(verb, name)
-    for words in _host_steps(rollout.state, target):
-        rollout.add(verb, *words)
+    rollout.change_devices(goal)
     nodes = [node for node in cluster_nodes(goal.config) if node not in start.off]
     all_have_new_file = all(is_same_config(start.files.get(node), goal.config) for node in nodes)
     if not all_have_new_file:
-        rollout.add_step(_copy_to(nodes, verb, goal.config))
+        rollout.add_step(_copy_to(nodes, goal.verb, goal.config))
 
     members = [node for node in nodes if not proxmox.must_join(start, node)]
     rollout.add("start", "corosync", "on", *members)

@@ -66,6 +66,11 @@ class RolloutStep:
     operations: tuple[Operation, ...] = ()
     hold_s: float = 0.0
 
+    @property
+    def actions(self) -> set[StepAction]:
+        """The actions of all operations."""
+        return {operation.action for operation in self.operations}
+
     def devices(self, *actions: StepAction) -> list[str]:
         """Return the devices to which any of some actions applies."""
         return [operation.device for operation in self.operations if operation.action in actions]
@@ -135,6 +140,12 @@ def final_state(start: SiteState, transitions: Sequence[StepTransition]) -> Site
     return transitions[-1].after if transitions else start
 
 
+def state_within(transition: StepTransition, count: int) -> SiteState:
+    """Return the state after the first ``count`` operations of a step."""
+    step_so_far = replace(transition.step, operations=transition.step.operations[:count])
+    return perform(transition.before, step_so_far).after
+
+
 def perform_in_turn(transition: StepTransition) -> list[StepTransition]:
     """Return the parts of a step between which an operator may pause.
 
@@ -200,8 +211,7 @@ def _versions_for_undo(transition: StepTransition) -> int:
 
 def _nodes_to_unfilter(state: SiteState, step: RolloutStep) -> tuple[str, ...]:
     """Return the nodes whose firewall must stop, because it withholds the quorum that its repair needs."""
-    actions = {operation.action for operation in step.operations}
-    changes_only_firewalls = actions <= {StepAction.FIREWALL, StepAction.SHARED_FIREWALL}
+    changes_only_firewalls = step.actions <= {StepAction.FIREWALL, StepAction.SHARED_FIREWALL}
     if not changes_only_firewalls:
         return ()
     writers = [operation.device for operation in step.operations if _writes_shared_file(state, operation)]

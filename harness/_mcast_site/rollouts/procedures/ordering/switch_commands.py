@@ -20,7 +20,7 @@ from _mcast_site.emit.differences.writer import alternative_scripts, write_chang
 from _mcast_site.ingest.site_network.switches import SiteSwitch
 from .assessments import assessment_of
 from .safety import Harm
-from .steps import RolloutStep, StepAction, StepTransition, perform
+from .steps import RolloutStep, StepAction, StepTransition, perform, state_within
 from .switch_effects import switch_outages
 from .transients import list_phases
 
@@ -67,9 +67,8 @@ def switch_changes(transition: StepTransition) -> Iterator[tuple[str, SiteState,
         return
     for index, operation in enumerate(operations):
         if operation.action is StepAction.SWITCH:
-            earlier_part = replace(transition.step, operations=operations[:index])
             switch_part = replace(transition.step, operations=(operation,))
-            before = perform(transition.before, earlier_part).after
+            before = state_within(transition, index)
             after = perform(before, switch_part).after
             yield operation.device, before, after
 

@@ -5,7 +5,7 @@ listed if all its ports change in the same step. Otherwise, each step describes 
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
@@ -126,10 +126,7 @@ def moving_lines(old: SiteSwitch, new: SiteSwitch) -> Iterator[tuple[ChangedLine
     """Yield each line that changes between two states of a switch, with its ports and VLANs that change."""
     for before, after in _source_pairs(old, new):
         for line in changed_lines(before, after):
-            moving = set()
-            for name in line.subjects or {_GLOBAL_SETTINGS}:
-                if old.source(name) is before and new.source(name) is after:
-                    moving.add(name)
+            moving = _moving(line.subjects or {_GLOBAL_SETTINGS}, old, new, before, after)
             if moving:
                 yield line, frozenset(moving - {_GLOBAL_SETTINGS})
 
@@ -188,16 +185,20 @@ def _source_pairs(old: SiteSwitch, new: SiteSwitch) -> list[tuple[Configuration,
     return list(pairs_by_identity.values())
 
 
+def _moving(
+    subjects: Iterable[str], old: SiteSwitch, new: SiteSwitch, before: Configuration, after: Configuration
+) -> set[str]:
+    """Return the subjects that a step moves from the file ``before`` to the file ``after``."""
+    return {name for name in subjects if old.source(name) is before and new.source(name) is after}
+
+
 def _is_due(
     line: ChangedLine, old: SiteSwitch, new: SiteSwitch, before: Configuration, after: Configuration
 ) -> bool:
     """Return whether a line changes in a step, in which only some ports move from one file to the other."""
     # The most specific subjects decide: the changed ports, or else all ports and VLANs of the line.
     subjects = line.ports or line.subjects or {_GLOBAL_SETTINGS}
-    moving = set()
-    for name in subjects:
-        if old.source(name) is before and new.source(name) is after:
-            moving.add(name)
+    moving = _moving(subjects, old, new, before, after)
     if not moving:
         return False
     if moving == subjects:

@@ -25,12 +25,11 @@ _LINK_RECOVERY_S = 3.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TransientPhase:
-    """A state that lasts from ``from_s`` until ``until_s`` after the start of a step.
+    """A state that lasts until ``until_s`` after the start of a step.
 
     Its interruptions have lasted since ``since_s``.
     """
 
-    from_s: float
     until_s: float
     state: SiteState
     cause: str
@@ -76,7 +75,7 @@ def list_phases(transition: StepTransition) -> list[TransientPhase]:
         cards_down = restarting if from_s < LINK_RESTART_S else frozenset()
         outage = Outage(cards=cards_down, blocked=blocking.blocked_at(from_s))
         state = replace(after, outage=outage)
-        phases.append(TransientPhase(from_s=from_s, until_s=until_s, state=state, cause=cause))
+        phases.append(TransientPhase(until_s=until_s, state=state, cause=cause))
         from_s = until_s
     return [*phases, *_later_restart_phases(after, outages)]
 
@@ -85,14 +84,13 @@ def _reload_phases(after: SiteState, names: Sequence[str]) -> list[TransientPhas
     """Return the state while some switches restart, and then the states in which their ports block."""
     while_off = replace(after, off=after.off.union(names), lasts_s=SWITCH_RESTART_S)
     cause = f"{join_names(names)} must restart for the change"
-    phases = [TransientPhase(from_s=0.0, until_s=SWITCH_RESTART_S, state=while_off, cause=cause)]
+    phases = [TransientPhase(until_s=SWITCH_RESTART_S, state=while_off, cause=cause)]
     blocking = _blocking_by_spanning_tree(while_off, after, restarting=frozenset())
     from_s = 0.0
     for until_s, cause in sorted(blocking.causes.items()):
         phases.append(
             TransientPhase(
                 since_s=SWITCH_RESTART_S,
-                from_s=SWITCH_RESTART_S + from_s,
                 until_s=SWITCH_RESTART_S + until_s,
                 state=replace(after, outage=Outage(blocked=blocking.blocked_at(from_s))),
                 cause=cause,
@@ -111,7 +109,6 @@ def _later_restart_phases(after: SiteState, outages: SwitchOutages) -> Iterator[
                 cards.add(card)
         yield TransientPhase(
             since_s=at_s,
-            from_s=at_s,
             until_s=at_s + LINK_RESTART_S,
             state=replace(after, outage=Outage(cards=frozenset(cards & after.switching.port_of.keys()))),
             cause="a further command restarts a link",
@@ -181,9 +178,8 @@ def _blocking_by_spanning_tree(before: SiteState, after: SiteState, restarting: 
         until_s = port.delay_s
         if loses_carrier:
             until_s += LINK_RESTART_S
-        for vlan in blocked_vlans:
-            blocking.ends_s[key, vlan] = until_s
-        blocking.causes.setdefault(until_s, f"the spanning tree blocks {port.title} for {port.delay_s:g} s")
+        cause = f"the spanning tree blocks {port.title} for {port.delay_s:g} s"
+        blocking.extend(key, blocked_vlans, until_s, cause)
     return blocking
 
 

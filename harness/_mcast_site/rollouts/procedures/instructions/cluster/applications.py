@@ -12,7 +12,7 @@ from ..files import FileChange
 from ..model import CommandBlock, Instructions
 from ..requirements import READ_BACK, NeedRequirement
 from .checks import LONG_WAIT_S, await_block, await_lines
-from .local_files import install_block
+from .local_files import install_block, read_back_block, undo_block
 
 _CEPH_NEEDS = tuple(NeedRequirement(name=f"ceph-{part}") for part in ("monitors", "public", "cluster"))
 _IS_CEPH_UP = (
@@ -63,16 +63,8 @@ def _obstacles(before: SiteState, after: SiteState) -> Iterator[str]:
 def _file_instructions(hosts: list[str], change: FileChange) -> Instructions:
     return Instructions(
         commands=tuple(install_block(host, change) for host in hosts),
-        checks=(
-            CommandBlock(devices=tuple(hosts), lines=tuple(files.check_lines(change))).requiring(READ_BACK),
-        ),
-        undo=(
-            CommandBlock(
-                devices=tuple(hosts),
-                lines=tuple(files.undo_lines([change])),
-                outline=files.undo_outline([change]),
-            ),
-        ),
+        checks=(read_back_block(hosts, change),),
+        undo=(undo_block(hosts, change),),
         obstacles=tuple(files.file_obstacles(change)),
     )
 

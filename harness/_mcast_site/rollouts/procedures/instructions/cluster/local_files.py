@@ -38,6 +38,18 @@ def install_block(node: str, change: FileChange, validation: Sequence[str] = ())
     )
 
 
+def read_back_block(nodes: Sequence[str], change: FileChange) -> CommandBlock:
+    """Return the check that some nodes have the new version of a file."""
+    return CommandBlock(devices=tuple(nodes), lines=tuple(files.check_lines(change))).requiring(READ_BACK)
+
+
+def undo_block(nodes: Sequence[str], change: FileChange) -> CommandBlock:
+    """Return the block that undoes the installation of a file."""
+    return CommandBlock(
+        devices=tuple(nodes), lines=tuple(files.undo_lines([change])), outline=files.undo_outline([change])
+    )
+
+
 def revert_block(
     node: str, path: str, current: ClusterConfig, earlier: ClusterConfig, commands: Sequence[str] = ()
 ) -> CommandBlock:
@@ -96,9 +108,7 @@ def _copies(transition: StepTransition, changes: Sequence[tuple[str, FileChange]
     commands, checks, obstacles = [], [], []
     for node, change in changes:
         commands.append(install_block(node, change))
-        checks.append(
-            CommandBlock(devices=(node,), lines=tuple(files.check_lines(change))).requiring(READ_BACK)
-        )
+        checks.append(read_back_block([node], change))
         obstacles += files.file_obstacles(change)
 
     # A reload affects all nodes, so the undo restores every file first.
@@ -131,9 +141,7 @@ def _copy_undo(transition: StepTransition, node: str, change: FileChange) -> Com
         )
     if old is not None and transition.before.setting.is_proxmox:  # Proxmox VE may have replaced the copy.
         return revert_block(node, change.path, current=new, earlier=old)
-    return CommandBlock(
-        devices=(node,), lines=tuple(files.undo_lines([change])), outline=files.undo_outline([change])
-    )
+    return undo_block([node], change)
 
 
 def _version_reload(transition: StepTransition, node: str) -> CommandBlock:

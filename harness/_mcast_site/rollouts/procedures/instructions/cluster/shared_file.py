@@ -107,9 +107,7 @@ def _distribution_blocks(
 def _distribution_checks(transition: StepTransition, change: FileChange) -> Iterator[CommandBlock]:
     """Yield the checks that the shared file is written, that the nodes receive it, and that they load it."""
     before, after = transition.before, transition.after
-    yield CommandBlock(devices=(transition.reloader,), lines=tuple(files.check_lines(change))).requiring(
-        READ_BACK
-    )
+    yield local_files.read_back_block([transition.reloader], change)
     is_received = f"cmp -s {change.path} {local_files.local_path(after.shared_config)}"
     for node in after.running:
         if after.files[node] is after.shared_config:
