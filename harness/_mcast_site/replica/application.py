@@ -21,9 +21,9 @@ from _mcast.net.wire.membership import Address
 from _mcast.scenario.cluster_config.read import read
 from _mcast.scenario.fields import NAME
 from .interface_stacks import owners_of, stack_of
+from .kernel_state.daemon_files import COROSYNC
 from .kernel_state.model import HostState
 
-COROSYNC_CONF = "/etc/corosync/corosync.conf"
 _MARGIN_S = 1.0
 _NEIGHBOUR_CHECK_S = 8.0
 """The time for which Linux uses a neighbour entry that it learned from a request, before it needs a reply.
@@ -252,9 +252,9 @@ def _read_configs(hosts: Sequence[HostState]) -> list[tuple[HostState, ClusterCo
     """Return each host that has a valid corosync.conf, together with the parsed file."""
     configs = []
     for host in hosts:
-        if COROSYNC_CONF in host.documents:
+        if COROSYNC in host.documents:
             with suppress(ScenarioError):  # the daemon shows the effect of an invalid file
-                config = read(host.documents[COROSYNC_CONF], FilePath(COROSYNC_CONF))
+                config = read(host.documents[COROSYNC], FilePath(COROSYNC))
                 configs.append((host, config))
     return configs
 

@@ -1,11 +1,12 @@
 """Describe the recorded hosts to ``SiteWiring``, which finds the switch ports of their adapters."""
 
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+from statistics import mode
 
 from _mcast.net.wire.membership import Address
+from ..changes.needs.stand_in_nodes import USUAL_PREFIX
 from ..ingest.draft.progress import named_switches
 from ..ingest.load import Site
 from ..ingest.site_network.builder import SiteLayout
@@ -22,7 +23,6 @@ from .interface_stacks import adapters_below, adapters_of, guest_tag, owners_of,
 from .kernel_state.model import HostState
 from .segments import Segments
 
-_USUAL_PREFIX = {4: 24, 6: 64}
 _TaggedAddress = tuple[int, IPv4Interface | IPv6Interface]
 
 
@@ -203,15 +203,13 @@ def _tag_and_mtu(
 
 def _prefix_length(hosts: Mapping[str, HostState], application: Application, link: int, version: int) -> int:
     """Return the prefix length that most nodes have on a link. A wrong one does not move a cable."""
-    lengths: Counter[int] = Counter()
+    lengths = []
     for node, link_addresses in application.addresses.items():
         for address in hosts[node].addresses:
             is_on_link = address.ip == link_addresses.get(link)
             if is_on_link and address.version == version:
-                lengths[address.network.prefixlen] += 1
-    if not lengths:
-        return _USUAL_PREFIX[version]
-    return max(lengths, key=lambda length: lengths[length])
+                lengths.append(address.network.prefixlen)
+    return mode(lengths) if lengths else USUAL_PREFIX[version]
 
 
 def _uplink_of(host: HostState, adapter: str) -> PhysicalUplink:

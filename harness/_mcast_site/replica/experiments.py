@@ -58,6 +58,11 @@ class Findings:
         return [*self.causes, *self.latent]
 
     @property
+    def resets(self) -> list[HostChange]:
+        """The resets of the culprits with their hosts."""
+        return _resets(self.culprits)
+
+    @property
     def corrections(self) -> list[tuple[Suspect, DeviceChange]]:
         """The settings that have a repair so far, each with its repair."""
         return list(zip(self.culprits, self.repairs, strict=False))
@@ -93,7 +98,7 @@ class CauseSearch:
         self._find_causes_with_probes()
         # Planning the repairs can add latent settings that matter only if another host sends first.
         # The daemon's run must leave those as recorded, so its resets are fixed before that step.
-        resets_for_daemon = _resets(self.findings.culprits)
+        resets_for_daemon = self.findings.resets
         self._plan_repairs()
         self._confirm_with_daemon(resets_for_daemon)
 
@@ -160,7 +165,7 @@ class CauseSearch:
         if not survived:
             return
         for cause in list(findings.causes):
-            lost_anyway = trials.lost(_resets(findings.culprits), self._paths)
+            lost_anyway = trials.lost(findings.resets, self._paths)
             # A rule that several nodes have is one cause, even if some of the nodes survive it.
             equal_rules = [other for other in findings.culprits if other.rule == cause.rule]
             if cause.rule and len(equal_rules) > 1:
@@ -204,7 +209,7 @@ class CauseSearch:
         All later trials try these hosts as the first sender too.
         """
         trials = self._trials
-        resets = _resets(self.findings.culprits)
+        resets = self.findings.resets
         lost_anyway = trials.lost(resets, self._paths)
         revealing_senders = []
         for sender in self._first_senders:
@@ -386,7 +391,7 @@ class CauseSearch:
         findings, trials = self.findings, self._trials
         unexplained_paths: set[Path] = set()
         unexplained_pairs = 0
-        still_lost = trials.lost(_resets(findings.culprits), self._paths)
+        still_lost = trials.lost(findings.resets, self._paths)
         while unexplained_pairs < _MAX_UNEXPLAINED_PAIRS:
             lost_path = self._first_path_in(still_lost - unexplained_paths)
             if lost_path is None:
@@ -399,7 +404,7 @@ class CauseSearch:
                 unexplained_paths.update(paths)
             else:
                 target_list.extend(new_culprits)
-            still_lost = trials.lost(_resets(findings.culprits), self._paths)
+            still_lost = trials.lost(findings.resets, self._paths)
         return still_lost
 
     def _paths_between(self, pair: set[str], link: int) -> list[Path]:
@@ -413,7 +418,7 @@ class CauseSearch:
         """
         all_hosts = set(self._trials.hosts)
         for hosts in (pair, all_hosts):
-            shows_loss = self._trials.lost(_resets(self.findings.culprits), paths, hosts)
+            shows_loss = self._trials.lost(self.findings.resets, paths, hosts)
             if not shows_loss:
                 continue
             settings = self._heal_paths(paths, hosts)

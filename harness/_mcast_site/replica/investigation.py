@@ -333,8 +333,7 @@ class _Investigator:
         """Inject faults into a cluster that is healthy in its recorded state."""
         daemon, question = result.daemon, self._question
         if isinstance(daemon, Corosync) and self._needs_hypotheses(daemon):
-            resets = [(culprit.host, culprit.reset) for culprit in result.findings.culprits]
-            result.injections.resets = tuple(resets)
+            result.injections.resets = tuple(result.findings.resets)
             result.injections.run(daemon.runs, question.suspected, question.hinted, self._on_progress)
 
     def _needs_hypotheses(self, daemon: Corosync) -> bool:

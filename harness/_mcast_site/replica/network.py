@@ -3,12 +3,12 @@
 from collections.abc import Iterator, Mapping, Sequence
 from copy import deepcopy
 from ipaddress import IPv6Address, ip_network
-from typing import Any
 
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.sections.network import Network
 from _mcast.scenario.values import LARGEST_MTU
+from _mcast.testing.scenario_data import Section
 from ..ingest.load import Site
 from ..ingest.site_network.wiring import Card
 from .application import QUORUM_DEVICE_LINK, Application
@@ -25,7 +25,6 @@ _MLD_QUERIER = IPv6Address("fe80::1")
 _DEFAULT_SUBNET = ip_network(Network.model_fields["subnet"].default)
 _SPARE_SUBNET = "198.19.0.0/16"
 _FIRST_SEGMENT = 1
-_Section = dict[str, Any]
 
 
 class ReplicaNetwork:
@@ -42,8 +41,8 @@ class ReplicaNetwork:
         self.imported: SwitchModel | None = None
         """The site's switches, or None if no link of the application is known to use them."""
         self.imported_links: set[int] = set()
-        self._section: _Section = {"switches": {}}
-        self._nics: dict[str, dict[str, _Section]] = {name: {} for name in self._hosts}
+        self._section: Section = {"switches": {}}
+        self._nics: dict[str, dict[str, Section]] = {name: {} for name in self._hosts}
         self._endpoints: dict[tuple[str, int], str] = {}
         if site is not None:
             self._import_switches(site, hosts)
@@ -59,7 +58,7 @@ class ReplicaNetwork:
         self._move_first_links_up()
         self._link_stand_ins()
 
-    def section(self, queriers: Mapping[int, Address]) -> _Section:
+    def section(self, queriers: Mapping[int, Address]) -> Section:
         """Return the network without the hosts' state. The stand-ins in ``queriers`` snoop and query."""
         section = deepcopy(self._section)
         section["nodes"] = {}
@@ -106,7 +105,7 @@ class ReplicaNetwork:
                     used_ports.add(switch_port)
         return all_ports - used_ports
 
-    def attachment_point(self, link: int) -> _Section:
+    def attachment_point(self, link: int) -> Section:
         """Return the settings of an interface that connects a further host to a link."""
         if self.imported is None or link not in self.imported_links:
             return {"on": _stand_in_name(self.segments.of_link[link])}
@@ -182,7 +181,7 @@ class ReplicaNetwork:
                 if would_loop or is_unplugged:
                     nics[name]["port"] = "down"
 
-    def _on_stand_in(self, segment: int) -> _Section:
+    def _on_stand_in(self, segment: int) -> Section:
         """Add the stand-in switch of a segment, and return the settings that connect an adapter to it."""
         name = _stand_in_name(segment)
         self._section["switches"][name] = {"profile": "linux-bridge", "snooping": False, "mtu": LARGEST_MTU}
@@ -219,7 +218,7 @@ class ReplicaNetwork:
                 first_adapter = self._endpoints[host, min(link_addresses)]
                 self._nics[host] = {first_adapter: nics[first_adapter], **nics}
 
-    def _address_setting(self, address: Address) -> _Section:
+    def _address_setting(self, address: Address) -> Section:
         """Name an address, and move the scenario to another subnet if its default contains the address.
 
         The commands of the host assign the address, so the prefix length has no effect.

@@ -13,9 +13,9 @@ from _mcast.net.wire.membership import Address
 from ..facts.traffic import VrrpInUse
 from ..model.flows import Flow
 from .application import Application
+from .kernel_state.daemon_files import KEEPALIVED
 from .kernel_state.model import HostState
 
-_KEEPALIVED_CONF = "/etc/keepalived/keepalived.conf"
 _INSTANCE = re.compile(r"vrrp_instance\s+(\S+)((?:(?!vrrp_instance\s).)*)", re.DOTALL)
 _ROUTER_ID = re.compile(r"virtual_router_id\s+(\d+)")
 _INTERVAL = re.compile(r"advert_int\s+(\d+(?:\.\d+)?)")
@@ -100,7 +100,7 @@ def _vrrp_members(hosts: Sequence[HostState], instances: Sequence[VrrpInUse]) ->
         if candidate.addresses:
             by_host_and_id[candidate.where, candidate.vrid] = candidate
     for host in hosts:
-        keepalived_conf = host.documents.get(_KEEPALIVED_CONF, "")
+        keepalived_conf = host.documents.get(KEEPALIVED, "")
         for name, body in _INSTANCE.findall(keepalived_conf):
             id_match = _ROUTER_ID.search(body)
             if id_match is None:

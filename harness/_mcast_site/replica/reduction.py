@@ -68,14 +68,13 @@ class _Reduction:
 
     def __init__(self, investigation: Investigation, fix: Sequence[HostChange], lab: TrialLab) -> None:
         self._investigation, self._replica, self._lab = investigation, investigation.replica, lab
-        culprits = investigation.findings.culprits
-        resets = tuple((culprit.host, culprit.reset) for culprit in culprits)
+        resets = tuple(investigation.findings.resets)
         all_but_one = [resets[:index] + resets[index + 1 :] for index in range(len(resets))]
         whole = self._trials(self._replica)
         self._expected = {changes: whole.effect(changes) for changes in (*all_but_one, resets, tuple(fix))}
 
         self._unreduced = set(self._replica.helpers)
-        for culprit, others in zip(culprits, all_but_one, strict=True):
+        for culprit, others in zip(investigation.findings.culprits, all_but_one, strict=True):
             # If only the daemon notices a setting, the probes cannot tell which state it depends on.
             affects_probes = self._expected[others] != self._expected[resets]
             if not affects_probes and culprit.state_class is not StateClass.FILE:

@@ -2,7 +2,8 @@
 
 from ipaddress import ip_address, ip_interface
 
-from _mcast_site.replica.application import COROSYNC_CONF, corosync_application
+from _mcast_site.replica.application import corosync_application
+from _mcast_site.replica.kernel_state.daemon_files import COROSYNC
 from _mcast_site.replica.kernel_state.model import HostState, RecordedInterface
 from _mcast_site.replica.kernel_state.stand_ins import stand_in_server
 from _mcast_site.replica.network import ReplicaNetwork
@@ -28,7 +29,7 @@ def host(number, *interfaces, conf=None, hosts="", gateways=()):
         name=f"n{number}",
         interfaces=interfaces or (interface("eth0", f"10.0.0.{number}/24"),),
         gateways=tuple(map(ip_address, gateways)),
-        documents={COROSYNC_CONF: conf or corosync_conf(), "/etc/hosts": hosts},
+        documents={COROSYNC: conf or corosync_conf(), "/etc/hosts": hosts},
     )
 
 

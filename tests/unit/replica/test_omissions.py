@@ -7,7 +7,8 @@ import pytest
 
 from _mcast.assumptions import AssumptionCode
 from _mcast_site.ingest.bundles import Member
-from _mcast_site.replica.application import COROSYNC_CONF, corosync_application
+from _mcast_site.replica.application import corosync_application
+from _mcast_site.replica.kernel_state.daemon_files import COROSYNC
 from _mcast_site.replica.kernel_state.documents import read_documents
 from _mcast_site.replica.kernel_state.model import HostState, RecordedInterface
 from _mcast_site.replica.omissions import relevant_omissions
@@ -23,7 +24,7 @@ HOST = HostState(
         RecordedInterface(name="tun0", addresses=(ip_interface("100.64.0.1/32"),)),
     ),
     documents={
-        COROSYNC_CONF: f"totem {{\nversion: 2\ntransport: knet\ncluster_name: c\n}}\nnodelist {{\n{NODES}}}\n"
+        COROSYNC: f"totem {{\nversion: 2\ntransport: knet\ncluster_name: c\n}}\nnodelist {{\n{NODES}}}\n"
     },
 )
 UNLISTED = "-m set --match-set missing src -j DROP"

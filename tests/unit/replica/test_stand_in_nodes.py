@@ -3,7 +3,8 @@
 import pytest
 
 from _mcast_site.ingest.bundles import open_inputs
-from _mcast_site.replica.application import COROSYNC_CONF, corosync_application
+from _mcast_site.replica.application import corosync_application
+from _mcast_site.replica.kernel_state.daemon_files import COROSYNC
 from _mcast_site.replica.kernel_state.hosts import Snapshots
 from _mcast_site.replica.network import ReplicaNetwork
 from support.sites.sosreports import RULES, write_sosreport
@@ -29,7 +30,7 @@ def test_stand_in_shares_the_vlan_and_the_mtu_but_not_the_firewall(tmp_path):
         "ip link set dev link0 mtu 9000",
         "ip address add 10.0.0.1/22 dev link0.50",
     } <= set(commands(hosts["n1"]))
-    assert hosts["n1"].state.documents == {COROSYNC_CONF: hosts["n3"].state.documents[COROSYNC_CONF]}
+    assert hosts["n1"].state.documents == {COROSYNC: hosts["n3"].state.documents[COROSYNC]}
     assert not hosts["n1"].suspects
 
 

@@ -41,14 +41,14 @@ class RecordedHost:
 
 
 class Snapshots:
-    """The parsed snapshots of some hosts.
+    """The parsed snapshots of some hosts. ``hosts`` holds the parsed listings of each host.
 
     ``has_lacp`` and ``has_device`` specify whether the replica has port-channels and a quorum server.
     Raises InputFileError if the interfaces or the addresses of a host are missing or corrupt.
     """
 
     def __init__(self, inputs: Inputs, *, has_lacp: bool = False, has_device: bool = False) -> None:
-        self._hosts: list[HostNetworkState] = []
+        self.hosts: list[HostNetworkState] = []
         self._files: list[list[Member]] = []
         listings = [_read_listings(inputs, snapshot) for snapshot in inputs.snapshots]
         guest_cables = find_guests(listings)
@@ -59,7 +59,7 @@ class Snapshots:
             host = _read_host(name, recording, selected_links)
             _note_unread_firewalls(recording, inputs, name)
             files = [member for member in (*inputs.members, *inputs.unparsed) if member.host == name]
-            self._hosts.append(host)
+            self.hosts.append(host)
             self._files.append(files)
             documents = read_documents(name, files)
             if not has_device:
@@ -70,18 +70,13 @@ class Snapshots:
             )
         self.states = share_unknown_keys(states)
 
-    @property
-    def hosts(self) -> Sequence[HostNetworkState]:
-        """The parsed listings of each host."""
-        return self._hosts
-
     def compare(self, addresses: _Addresses, model: str = "") -> tuple[RecordedHost, ...]:
         """Return each host with its suspects. ``addresses`` holds the addresses that the cluster expects.
 
         If ``model`` names a host, it is the model of a stand-in for each node without a snapshot.
         """
         hosts = []
-        for host, state in zip(self._hosts, self.states, strict=True):
+        for host, state in zip(self.hosts, self.states, strict=True):
             expected = addresses.get(host.name, ())
             hosts.append(replace(host, expected=expected, configured_adapters=state.configured_adapters))
         names = [host.name for host in hosts]

@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from itertools import product
 
 from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast_site.model.devices import STANDARD_MTU
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import ListedLink
 from .links import (
     CREATION_OPTIONS,
-    DEFAULT_MTU,
     LOOPBACK_MTU,
     MASTER_KINDS,
     Links,
@@ -377,7 +377,7 @@ def _group_by_inheritance(
 
 def _expected_mtu(comparison: PeerComparison, link: ListedLink) -> tuple[str, str]:
     """Return the MTU that an interface should have, and a remark that names a peer that has it."""
-    default = LOOPBACK_MTU if link.name == "lo" else DEFAULT_MTU
+    default = LOOPBACK_MTU if link.name == "lo" else STANDARD_MTU
     peer_mtus = {name: other.mtu for name, other in comparison.counterparts(link).items()}
     # In a tie, the default wins if a host has it, and otherwise the largest MTU does.
     all_mtus = [link.mtu, *peer_mtus.values()]

@@ -8,6 +8,7 @@ from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.plan.resolve.reachability import breadth_first_search
 from _mcast_site.collect.boot_scripts import GUEST_INTERFACE
 from _mcast_site.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
+from _mcast_site.model.devices import STANDARD_MTU
 from .link_listing import LinkAddress, ListedLink
 from .listings import Recording, StateOption, defaults, option_words
 from .model import RestoreStep, StateClass
@@ -16,7 +17,6 @@ Links = Mapping[str, ListedLink]
 _OptionValues = dict[str, tuple[str, str]]
 """The recorded value and the default of each option, by keyword."""
 
-DEFAULT_MTU = 1500
 LOOPBACK_MTU = 65536
 MASTER_KINDS = frozenset({"bond", "bridge", "vrf"})
 CREATION_OPTIONS = {
@@ -317,7 +317,7 @@ def _has_automatic_mtu(link: ListedLink, links: Links) -> bool:
         return link.mtu == LOOPBACK_MTU
     if is_bond_member(link, links):
         return link.mtu == links[link.master].mtu
-    return all(layer.mtu == DEFAULT_MTU for layer in stack(link, links))
+    return all(layer.mtu == STANDARD_MTU for layer in stack(link, links))
 
 
 def _is_active_member(link: ListedLink, links: Links) -> bool:

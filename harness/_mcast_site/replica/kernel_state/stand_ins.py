@@ -13,6 +13,7 @@ from itertools import chain
 
 from _mcast.config.linux_commands import command
 from _mcast_site.changes.needs.outside_hosts import subnet_containing
+from _mcast_site.changes.needs.stand_in_nodes import USUAL_PREFIX
 from .comparison import HostNetworkState
 from .daemon_files import AUTHKEY, COROSYNC, HOSTS
 from .link_listing import LinkAddress, ListedLink
@@ -22,7 +23,6 @@ from .model import HostState, RecordedInterface, RestoreStep
 from .routing import Route, Routing, routing_steps
 
 _Addresses = Sequence[IPv4Address | IPv6Address]
-_USUAL_PREFIX = {4: 24, 6: 64}
 _NO_ROW = Row(words=(), file="", line=0)
 _LOOPBACK_ENTRY = re.compile(r"(?m)^(?:127\.|::1\b).*\n")
 _ANY_KEY = "0" * 256
@@ -118,7 +118,7 @@ def _copy_stack(adapter: str, model_link: ListedLink, model: HostNetworkState) -
 def stand_in_server(name: str, address: IPv4Address | IPv6Address, nodes: Sequence[HostState]) -> HostState:
     """Return a quorum server with one adapter, and a default route unless it shares a node's subnet."""
     shared_subnet = subnet_containing(address, chain.from_iterable(node.addresses for node in nodes))
-    length = _USUAL_PREFIX[address.version] if shared_subnet is None else shared_subnet.prefixlen
+    length = USUAL_PREFIX[address.version] if shared_subnet is None else shared_subnet.prefixlen
     with_prefix = ip_interface((address, length))
     flags = ["nodad"] if address.version == 6 else []
     commands = [
@@ -163,7 +163,7 @@ def _prefix_length(
     covers_other_links = any(ip in subnet for ip in on_other_links)
     if covers_link and not covers_other_links:
         return subnet.prefixlen
-    return _USUAL_PREFIX[subnet.version]
+    return USUAL_PREFIX[subnet.version]
 
 
 def _link(name: str, mtu: int) -> ListedLink:
