@@ -10,7 +10,7 @@ from _mcast.errors import ExitCode
 from _mcast.terminal import replace_unprintable
 from _mcast.verdict import decide
 from ..diagnosis.assessment import Assessment, NextStep, assess
-from ..diagnosis.cause_types import Cause
+from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.diagnose import diagnose, verdict
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.formatting import cause_data, fact_data
@@ -108,6 +108,11 @@ class Reading:
     def faults(self) -> tuple[Cause, ...]:
         """The causes that are not merely notes, best match first."""
         return tuple(cause for cause in self.causes if cause.kind.fault)
+
+    @property
+    def probable_causes(self) -> list[Cause]:
+        """The probable faults that are causes, rather than only effects."""
+        return [cause for cause in self.assessment.faults if cause.kind.level is Level.CAUSE]
 
     @property
     def exit_code(self) -> ExitCode:

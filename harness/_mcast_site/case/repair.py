@@ -233,7 +233,7 @@ def _step(part: DeviceCommands, step: ChangeStep) -> FixStep:
         commands=step.lines,
         undo=step.undo,
         persist=step.keep,
-        verify=step.proof + (f' (look for "{step.shows}")' if step.shows else ""),
+        verify=step.verification,
         notes=tuple(_step_notes(part, step)),
     )
 

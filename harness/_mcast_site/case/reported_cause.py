@@ -11,7 +11,6 @@ from ..model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 from .attribution import decisive_guesses
 from .filtered_network import FILTERED_KEY
 from .forecast import Forecast
-from .incident.selection import has_probable_cause
 from .missing_input.guesses import settling_input
 from .presentation.content import ReproductionStatus
 from .reading import Reading
@@ -33,7 +32,7 @@ def modelled_fault(simulation: Simulation, reading: Reading) -> ModelledFault:
     if simulation.snooped is not None:
         return ModelledFault(simulation.snooped, simulation.conditions) if lacks_querier else ModelledFault()
     if simulation.filtered is not None:
-        has_specific_cause = lacks_querier or has_probable_cause(reading)
+        has_specific_cause = lacks_querier or bool(reading.probable_causes)
         if has_specific_cause and not reading.ranks_first([FILTERED_KEY]):
             return ModelledFault()
         return ModelledFault(simulation.filtered.failing, FaultConditions(network=UnknownNetwork.DROPS))
@@ -51,7 +50,7 @@ class BlockingGuess(NamedTuple):
 def blocking_guess(simulation: Simulation, reading: Reading, site: Site) -> BlockingGuess | None:
     """Return the guess that keeps a reproduced cause from being probable, or that may hide a faulty port."""
     plan, status = simulation.plan, simulation.reproduction.status
-    if plan is None or not reading.faults or has_probable_cause(reading):
+    if plan is None or not reading.faults or reading.probable_causes:
         return None
     guesses: list[Assumption] = []
     if is_reproduced := status is ReproductionStatus.REPRODUCED:
@@ -75,6 +74,6 @@ def blocking_guess(simulation: Simulation, reading: Reading, site: Site) -> Bloc
 
 def reports_trigger(reading: Reading, *, is_logged: bool) -> bool:
     """Return whether the report attributes an incident to its trigger, and not to a faulty setting."""
-    if not has_probable_cause(reading):
+    if not reading.probable_causes:
         return True
     return is_logged and reading.faults[0].key not in MODELLED_CAUSES

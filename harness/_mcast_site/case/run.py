@@ -23,7 +23,7 @@ from ..ingest.load import Site
 from ..ingest.valid_draft import ValidDraft, specified_fencing
 from ..model.changes import SiteChange
 from .forecast import import_site, without_guessed_snooping
-from .incident.selection import has_probable_cause, past_incident
+from .incident.selection import past_incident
 from .missing_input.evidence_nodes import match_evidence, suspects_network
 from .model_coverage import with_omitted_causes
 from .presentation.content import CaseFix, CaseReport, FixAction, IncidentReport, ReplicaReport, ReplicaStatus
@@ -291,7 +291,7 @@ class _LabStages:
     def _conclude(self, reading: Reading, replay: Replay | None, replication: Replication | None) -> Case:
         simulation, index = self.simulation, self.index
         fix, reading = self._choose_fix(reading, replication)
-        has_cause = has_probable_cause(reading)
+        has_cause = bool(reading.probable_causes)
         if replay is not None:
             fix = replay.choose_fix(fix, is_open=not has_cause and reading.assessment.next_step is None)
         if fix is not None and not fix.change.obstacles and self.within_s:

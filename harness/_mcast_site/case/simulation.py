@@ -13,7 +13,7 @@ from _mcast.plan.build import build
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.testing.trial import TimedBatch, TimeLimitError
-from ..diagnosis.cause_types import Cause, Level
+from ..diagnosis.cause_types import Cause
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.ranking import DAEMON_EXITS
 from ..diagnosis.risks import EXPIRY_CAUSES
@@ -521,7 +521,7 @@ def _compare_without_symptom(
 
 def _probable_causes(reading: Reading, observed: Symptom) -> list[Cause]:
     """Return the probable specific faults, except for daemons that exited while their ring broke up."""
-    causes = [cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE]
+    causes = reading.probable_causes
     return [cause for cause in causes if not (observed.loses_multicast and cause.key in DAEMON_EXITS)]
 
 

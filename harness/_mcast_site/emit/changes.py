@@ -8,12 +8,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from _mcast.scenario.profiles import Profile
+from ..model.devices import STANDARD_MTU
 from .settings import ScenarioSetting, Settings, Value
 from .substitution import ANY_ADDRESS
 
-DEFAULT_MTU = 1500
 NO_ADDRESS = "0.0.0.0"  # noqa: S104  a query source address, not a bind address
-_WITHOUT_PROFILE_VALUE: dict[str, Value] = {"mtu": DEFAULT_MTU, "storm_control": False, "mld.querier": False}
+_WITHOUT_PROFILE_VALUE: dict[str, Value] = {"mtu": STANDARD_MTU, "storm_control": False, "mld.querier": False}
 """The defaults that are the same on all platforms."""
 
 

@@ -4,8 +4,8 @@ from collections.abc import Collection
 
 from _mcast.scenario.sections.switches import Switch
 from ..model.changes import SettingKey
+from ..model.devices import STANDARD_MTU
 from ..model.port_flags import PORT_FLAGS
-from .changes import DEFAULT_MTU
 from .settings import settings_of
 
 UNTAGGED_VLAN, ALLOWED = "untagged VLAN", "allowed"
@@ -41,7 +41,7 @@ def comparable_settings(switch: Switch, vlans: Collection[int], mtu: int | None)
         for key in _PORT_KEYS:
             found[SettingKey(key, port=name)] = getattr(port, key)
         found[SettingKey("refused_groups", port=name)] = switch.groups_refused_on(name)
-        found[SettingKey("mtu", port=name)] = port.mtu or switch.mtu or mtu or DEFAULT_MTU
+        found[SettingKey("mtu", port=name)] = port.mtu or switch.mtu or mtu or STANDARD_MTU
         is_trunk = port.mode == "trunk"
         found[SettingKey(UNTAGGED_VLAN, port=name)] = port.native if is_trunk else port.vlan
         for number in vlans:

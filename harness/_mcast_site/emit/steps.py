@@ -9,7 +9,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
-from .changes import DEFAULT_MTU, NO_ADDRESS, Change, Defaults, changes_between
+from ..model.devices import STANDARD_MTU
+from .changes import NO_ADDRESS, Change, Defaults, changes_between
 from .model import OPPOSITE, ChangeKind, Platform, Procedure
 from .settings import ScenarioSetting, Settings, Value
 from .substitution import (
@@ -111,6 +112,11 @@ class ChangeStep:
     names: dict[str, str]
     vlan: int | None = None
     others: tuple[ChangeStep, ...] = ()
+
+    @property
+    def verification(self) -> str:
+        """The command that verifies the step, with the text that its output must contain."""
+        return f'{self.proof} (look for "{self.shows}")' if self.shows else self.proof
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -328,7 +334,7 @@ def _ways_for(
         return ()  # No platform has separate commands for "drop" and "router-ports".
     if kind is ChangeKind.MTU and ways and "mtu" not in template_fields(ways[0].lines + ways[0].clicks):
         # The command only enables jumbo frames.
-        was_jumbo, is_jumbo = (int(mtu or DEFAULT_MTU) > DEFAULT_MTU for mtu in (old, new))
+        was_jumbo, is_jumbo = (int(mtu or STANDARD_MTU) > STANDARD_MTU for mtu in (old, new))
         return () if was_jumbo == is_jumbo else ways if is_jumbo else inverted
     if change.new is None:
         return inverted

@@ -81,7 +81,7 @@ def _step(part: DeviceCommands, number: int, step: ChangeStep) -> Iterator[str]:
         yield from (f"       {line}" for line in step.keep)
     yield "     undo:" + (f" {step.undo[0]}" if len(step.undo) == 1 else "")
     yield from (f"       {line}" for line in step.undo if len(step.undo) > 1)
-    yield f"     verify: {step.proof}" + (f' (look for "{step.shows}")' if step.shows else "")
+    yield f"     verify: {step.verification}"
     if step.watch:
         yield f"     note: {step.watch}"
     for other in step.others:

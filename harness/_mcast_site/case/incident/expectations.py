@@ -9,12 +9,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from _mcast.engine.runner.backends import MODEL
 from _mcast.scenario.source import Data
 from _mcast.testing.scenario_data import OneLine
 from _mcast.testing.trial import duration
 from ..regression import FAULT, NoScenarioError
 from ..replica.scenario import passing_expectations
-from .runs import MODEL, ReplayRun
+from .runs import ReplayRun
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

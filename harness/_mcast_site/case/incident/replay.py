@@ -29,7 +29,7 @@ from .network import ReplayNetwork
 from .outcome import IncidentOutcome, ReplayClock, logged_outcome
 from .placeholder import with_link_between_groups
 from .result import Replay, describe_experiment
-from .selection import has_probable_cause, is_caused_by_transfer
+from .selection import is_caused_by_transfer
 
 _PREDICTION = "This is a prediction, because {}."
 _TIME_FACTOR = 24
@@ -116,7 +116,7 @@ def _require_open_question(reading: Reading, incident: Incident, *, has_trigger:
     """Raise _NoReplayError if the incident has a known cause that a fault of the network cannot represent."""
     if is_deliberate_fencing(incident):
         raise _NoReplayError(f"{name_nodes(incident.nodes)} left the cluster as a result of fencing")
-    if not has_trigger and has_probable_cause(reading):
+    if not has_trigger and reading.probable_causes:
         raise _NoReplayError("the logs show no trigger, and the diagnosed cause needs no hypothesis")
 
 

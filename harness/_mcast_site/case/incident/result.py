@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.netns.hosts.commands import has_corosync
+from _mcast.engine.runner.backends import MODEL
 from _mcast.terminal import replace_unprintable
 from _mcast.testing.trial import edited
 from _mcast.verdict import Claim, Context, decide
@@ -28,7 +29,7 @@ from ..repair import command_steps
 from .experiment import ReplayExperiment
 from .omissions import find_omissions
 from .remedies import RemedyTrial, find_weakness, remedy_settings
-from .runs import MODEL, ReplayRun
+from .runs import ReplayRun
 from .script import LOGGED
 
 SOURCE = "replay"

@@ -8,6 +8,7 @@ from typing import Any
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Record
 from _mcast.engine.netns.hosts.commands import has_corosync
+from _mcast.engine.runner.backends import MODEL
 from _mcast.errors import HarnessError
 from _mcast.net.protocols.knet.config import PONG_COUNT, ping_timers
 from _mcast.plan.workloads.corosync import PlanCorosync
@@ -22,7 +23,6 @@ from .network import ReplayNetwork
 from .outcome import IncidentOutcome, ReplayClock, measured_outcome, on_clock
 from .script import Script, Timetable
 
-MODEL = "model"
 _LAB_MESSAGES = "0.5/s"
 """The lowest message rate at which a run can measure pauses. Each message costs 30 token rotations."""
 

@@ -4,6 +4,7 @@ The common sections describe the fault, so the variant ``fix`` lists only its di
 ``variants`` decides the setups and their times, and ``expectations`` decides what each variant checks.
 """
 
+from _mcast.engine.runner.backends import MODEL
 from _mcast.scenario.source import Data
 from _mcast.testing.scenario_check import ScenarioCheck
 from _mcast.testing.scenario_data import BlockList, Section, variant_changes
@@ -13,7 +14,7 @@ from _mcast_site.search.audit.reproduction import lab_speed
 from ..proposals import ChosenFix
 from ..regression import FAULT, FIX, NoScenarioError, format_scenario
 from .remedies import RemedyTrial
-from .runs import MODEL, ReplayRun, ReplaySetup
+from .runs import ReplayRun, ReplaySetup
 from .variants import ReplayVariant, replay_variants
 
 _REAL_TIME = 1

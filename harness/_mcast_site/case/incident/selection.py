@@ -2,14 +2,12 @@
 
 from collections.abc import Sequence
 
-from _mcast_site.diagnosis.cause_types import Level
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.triggers import find_triggers
 from _mcast_site.diagnosis.incidents.types import Incident
 from _mcast_site.facts.event_kinds import FENCING_EVENTS, EventKind
 from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
 from _mcast_site.health.symptom import Symptom
-from ..reading import Reading
 
 
 def past_incident(facts: FactIndex, observed: Symptom) -> Incident | None:
@@ -47,8 +45,3 @@ def _harm(incident: Incident) -> tuple[bool, bool, bool]:
     is_fenced = any(event.kind in FENCING_EVENTS for event in incident.events)
     has_left = any(event.left and not event.planned for event in incident.events)
     return is_fenced, has_left, bool(incident.outages)
-
-
-def has_probable_cause(reading: Reading) -> bool:
-    """Return whether the diagnosis names a probable cause, rather than only an effect."""
-    return any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)

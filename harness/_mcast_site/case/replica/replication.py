@@ -9,7 +9,7 @@ from _mcast.errors import HarnessError, HostError
 from _mcast.terminal import replace_unprintable
 from _mcast.testing.trial import OnProgress
 from _mcast_site.diagnosis.assessment import assess
-from _mcast_site.diagnosis.cause_types import Cause, Level
+from _mcast_site.diagnosis.cause_types import Cause
 from _mcast_site.diagnosis.diagnose import verdict
 from _mcast_site.diagnosis.topics.hosts.configured_state import missing_adapters
 from _mcast_site.diagnosis.topics.multicast.delivery_findings import find_cluster_loss_before_expiry
@@ -157,9 +157,8 @@ def _with_hypothesis(reading: Reading, investigation: Investigation) -> Reading:
             causes.append(replace(cause, doubtful=True))
         else:
             causes.append(cause)
-    probable = [cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE]
     # A refuted cause has been replaced, so it is no longer among the causes.
-    leading = [cause for cause in probable if cause in causes]
+    leading = [cause for cause in reading.probable_causes if cause in causes]
     remaining = [cause for cause in causes if cause not in leading]
     return _with_ranking(reading, (*leading, hypothesis_cause(investigation), *remaining))
 
@@ -228,8 +227,7 @@ def _hinted_hosts(reading: Reading) -> list[str]:
 
 def _with_next_step(reading: Reading, investigation: Investigation, report: ReplicaReport) -> Replication:
     """Direct the user elsewhere if the replica is healthy and no cause is known."""
-    has_cause = any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)
-    if report.status is not ReplicaStatus.HEALTHY or has_cause:
+    if report.status is not ReplicaStatus.HEALTHY or reading.probable_causes:
         return Replication(report=report, investigation=investigation)
     if absent := absent_nodes(investigation):
         action = advice = _CHECK_ABSENT.format(absent)
