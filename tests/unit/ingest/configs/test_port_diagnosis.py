@@ -7,7 +7,6 @@ import pytest
 from _mcast_site.diagnosis.diagnose import diagnose, verdict
 from _mcast_site.diagnosis.formatting import fact_data
 from _mcast_site.diagnosis.review.summary import review
-from _mcast_site.ingest.configs.base import transcribed
 from _mcast_site.ingest.configs.read import read as read_configuration
 from _mcast_site.ingest.load import load_site
 from _mcast_site.ingest.outputs.read import read
@@ -53,11 +52,6 @@ nodelist {{
 NODE, LAG = "interface GigabitEthernet1/0/1\n ", "interface Port-channel1\n "
 ACL = f"{NODE}ip access-group 100 in\naccess-list 100 {{}}\naccess-list 100 permit ip any any"
 PROFILE = f"{NODE}ip igmp filter 1\nip igmp profile 1\n range {{}}"
-
-
-@pytest.fixture(autouse=True)
-def _all_features_are_transcribed(monkeypatch):
-    monkeypatch.setattr(transcribed, "TRANSCRIBED", frozenset(transcribed.PortFeature))
 
 
 def examine(**texts):

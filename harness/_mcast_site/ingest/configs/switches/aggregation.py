@@ -3,7 +3,6 @@
 from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.vlan_ranges import vlans
 from ..base.ports import parse_port_list
-from ..base.transcribed import PortFeature
 from .interfaces import add_to_lag
 from .setting_index import CISCO_LIKE, COMWARE, SettingIndex
 
@@ -71,7 +70,7 @@ def _lacp_modes(index: SettingIndex) -> None:
                 "passive" if match[1] == "passive" and not setting.is_no else "active"
             )
             lag.lines["lacp"] = setting.line.number
-            index.claim(PortFeature.LACP_MODE, setting)
+            index.claim(setting)
     for lag in device.lags.values():
         _set_mode(index, lag, modes[lag.name])
 
@@ -116,11 +115,11 @@ def _multi_chassis(index: SettingIndex) -> None:
             port.lines["mlag"] = setting.line.number
             if setting.text.startswith("vlt-peer-lag"):  # names the peer's LAG, whose number may differ
                 port.mlag = min((*(vlans(port.name.split()[-1]) or ()), port.mlag)) if port.mlag else None
-            index.claim(PortFeature.MLAG, setting)
+            index.claim(setting)
     for port, setting, _ in index.of_ports(_PEER_LINK):
         port.is_peer_link = not setting.is_no
         port.lines["is_peer_link"] = setting.line.number
-        index.claim(PortFeature.MLAG, setting)
+        index.claim(setting)
     for setting, match in index.find(r"(?:peer-link|inter-switch-link|discovery-interface) (.+)"):
         if (
             setting.block.startswith(_DOMAINS)

@@ -6,7 +6,6 @@ from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.vlan_ranges import vlans
 from ..base.line_rules import Impact
 from ..base.ports import parse_port_list
-from ..base.transcribed import PortFeature
 from .cisco import full_interface_name, lag_name, listed_interfaces
 from .setting_index import CISCO_LIKE, Setting, SettingIndex
 
@@ -54,10 +53,10 @@ def _protected_ports(index: SettingIndex) -> None:
         port.lines["protected"] = setting.line.number
     for port, setting, _ in found:
         if not port.lag or device.lags[port.lag].protected == port.protected:
-            index.claim(PortFeature.PROTECTED, setting)
+            index.claim(setting)
     for setting, match in index.find(r"port-isolate group (\d+)"):
         if match[1] in groups and not setting.is_no:
-            index.claim(PortFeature.PROTECTED, setting)
+            index.claim(setting)
             for child in (other for other in index.settings if other.block == setting.text):
                 index.coverage.mark_not_understood(
                     child.line, "exceptions to port isolation are not modelled"
@@ -83,14 +82,14 @@ def _private_vlans(index: SettingIndex) -> None:
             vlan = device.vlans[number]
             vlan.private, vlan.primary, primary.private = kind, primary.number, "primary"
             vlan.lines["private"] = setting.line.number
-            index.claim(PortFeature.PRIVATE_VLAN, setting)
+            index.claim(setting)
     for number, (kind, setting) in types.items():
         if kind == "primary" == device.vlans[number].private:
             device.vlans[number].lines["private"] = setting.line.number
-            index.claim(PortFeature.PRIVATE_VLAN, setting)
+            index.claim(setting)
     for vlan, setting, match in associations:
         if set(vlans(match[1]) or (0,)) == _secondaries(device, vlan.number) & set(vlans(match[1]) or ()):
-            index.claim(PortFeature.PRIVATE_VLAN, setting)
+            index.claim(setting)
     _private_ports(index)
 
 
@@ -119,7 +118,7 @@ def _private_ports(index: SettingIndex) -> None:
         else:
             continue
         port.mode, port.lines["vlan"] = "access", setting.line.number
-        index.claim(PortFeature.PRIVATE_VLAN, setting, mode_setting)
+        index.claim(setting, mode_setting)
     for name, (_, setting) in modes.items():
         if (device.lags.get(name) or device.ports[name]).mode == "private-vlan":
             index.coverage.mark_not_understood(setting.line, "this private VLAN port is not modelled")
@@ -128,7 +127,7 @@ def _private_ports(index: SettingIndex) -> None:
         is_promiscuous = match[1] == "promiscuous"
         if vlan and vlan.private and is_promiscuous == (vlan.private == "primary") and not setting.is_no:
             port.promiscuous, port.lines["promiscuous"] = is_promiscuous, setting.line.number
-            index.claim(PortFeature.PRIVATE_VLAN, setting)
+            index.claim(setting)
     for port in (*device.ports.values(), *device.lags.values()) if device.platform == "arista-eos" else ():
         vlan = device.vlans.get(port.vlan or 0)
         port.promiscuous = port.mode != "trunk" and vlan is not None and vlan.private == "primary"
@@ -144,7 +143,7 @@ def _span_destinations(index: SettingIndex) -> None:
     if device.platform == "cisco-nxos":
         for port, setting, _ in index.of_ports("switchport monitor"):
             _set_destination(active, port, setting)
-            index.claim(PortFeature.MONITOR, setting)
+            index.claim(setting)
     else:
         for setting, match in index.find(rf"{_SPAN_DESTINATION}|(?P<removed>monitor session \S+)"):
             if match["removed"] and setting.is_no:
@@ -152,11 +151,11 @@ def _span_destinations(index: SettingIndex) -> None:
                 active = {
                     name: entry for name, entry in active.items() if not entry[1].text.startswith(session)
                 }
-                index.claim(PortFeature.MONITOR, setting)
+                index.claim(setting)
             elif match["session"] and (ports := _ports(device, match["ports"])):
                 for port in ports:
                     _set_destination(active, port, setting)
-                index.claim(PortFeature.MONITOR, setting)
+                index.claim(setting)
         for setting, _ in index.find(r"monitor session \S+ (?:source|filter) .*"):
             index.coverage.assess(
                 setting.line, Impact.ON_CHANGE, "mirroring a port does not change its traffic"

@@ -11,7 +11,6 @@ from _mcast_site.model.access_lists import denied_groups
 from _mcast_site.model.devices import AclEntry, Device, Port, RoutedInterface, StormLimit, VlanFilter
 from ..base.line_rules import Impact
 from ..base.notes import CodedNote, NoteCode
-from ..base.transcribed import PortFeature
 from .acl_entries import AccessList, most_permissive, with_final_action
 from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
 
@@ -125,9 +124,9 @@ def _storm_control(index: SettingIndex) -> None:
         if is_combined or (lag is not None and lag.storm_control != limit):
             continue
         if limit is None or limit.blocks_all or limit.unit == "pps":
-            index.claim(PortFeature.STORM_PACKETS, *settings)
+            index.claim(*settings)
         elif limit.unit == "bps" or port.speed:
-            index.claim(PortFeature.STORM_BANDWIDTH, *settings)
+            # The lines remain assumptions, because a scenario specifies limits in packets per second.
             rate_bps = limit.level if limit.unit == "bps" else limit.level / 100 * (port.speed or 0) * 10**6
             port.storm_control = replace(limit, rate_bps=rate_bps)
 
@@ -155,8 +154,8 @@ def _igmp_profiles(index: SettingIndex) -> None:
         groups = () if setting.is_no else refused.get(match[1])
         port.refused_groups, port.lines["refused_groups"] = groups or (), setting.line.number
         if groups is not None and not port.lag:
-            index.claim(PortFeature.IGMP_FILTER, setting)
-            index.claim_definition(PortFeature.IGMP_FILTER, profiles.get(match[1], ()))
+            index.claim(setting)
+            index.claim_definition(profiles.get(match[1], ()))
 
 
 def _profile(settings: Iterable[Setting]) -> tuple[str, ...] | None:
@@ -195,8 +194,8 @@ def _group_policies(index: SettingIndex, lists: Mapping[str, AccessList]) -> Non
         if entries and not port.lag:
             port.refused_groups = denied_groups(entries, {})
             port.lines["refused_groups"] = setting.line.number
-            index.claim(PortFeature.IGMP_FILTER, setting)
-            index.claim_definition(PortFeature.IGMP_FILTER, acl.settings)
+            index.claim(setting)
+            index.claim_definition(acl.settings)
 
 
 def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
@@ -209,9 +208,9 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
         _, names = applied.setdefault((owner.name, f"acl_{match['direction']}"), (owner, {}))
         is_dropped = setting.is_no or device.platform in _REPLACES_ACL
         for name in [name for name in names if is_dropped and (not setting.is_no or name == match["name"])]:
-            index.claim(_feature(owner), names.pop(name))
+            index.claim(names.pop(name))
         if setting.is_no:
-            index.claim(_feature(owner), setting)
+            index.claim(setting)
         else:
             names[match["name"]] = setting
     exact = {
@@ -224,8 +223,8 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
             entries = exact.get(name) if len(names) == 1 else None
             if entries is not None and _apply(device, owner, key, name, entries):
                 owner.lines[key] = setting.line.number
-                index.claim(_feature(owner), setting)
-                index.claim_definition(_feature(owner), lists[name].settings)
+                index.claim(setting)
+                index.claim_definition(lists[name].settings)
             elif (
                 name in lists
                 and lists[name].unsupported
@@ -275,10 +274,6 @@ def _routed_access_lists(
 
 def _is_member(owner: Port | RoutedInterface) -> bool:
     return isinstance(owner, Port) and bool(owner.lag)
-
-
-def _feature(owner: Port | RoutedInterface) -> PortFeature:
-    return PortFeature.PORT_ACL if isinstance(owner, Port) else PortFeature.SVI_ACL
 
 
 def _apply(

@@ -7,7 +7,6 @@ from _mcast_site.model.switchports import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from ..base.classify import virtual_address
 from ..base.line_coverage import LineCoverage
-from ..base.transcribed import PortFeature
 from .acl_entries import read_access_lists
 from .addresses import has_options
 from .aggregation import read_aggregation
@@ -117,7 +116,7 @@ def _vlan_states(index: SettingIndex) -> None:
             del active[setting.text.split()[0]]
         vlan.is_down = bool(active)
         vlan.lines["state"] = next(iter(active.values()), setting).line.number
-        index.claim(PortFeature.SUSPENDED_VLAN, setting)
+        index.claim(setting)
 
 
 def _vlan_database(index: SettingIndex) -> None:
@@ -137,7 +136,7 @@ def _vlan_database(index: SettingIndex) -> None:
         device.lists_vlans = True if is_local and (device.host or device.vlans) else None
         device.lines["lists_vlans"] = setting.line.number
         if is_local:
-            index.claim(PortFeature.VLAN_DATABASE, setting)
+            index.claim(setting)
 
 
 def _egress_tagging(device: Device) -> None:

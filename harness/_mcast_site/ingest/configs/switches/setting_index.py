@@ -12,10 +12,8 @@ from functools import lru_cache
 
 from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.model.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
-from ..base import transcribed
 from ..base.line_coverage import Clause, LineCoverage
 from ..base.line_rules import Impact
-from ..base.transcribed import PortFeature
 
 CISCO_LIKE = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
 COMWARE = frozenset({"comware", "comware-5"})
@@ -114,20 +112,18 @@ class SettingIndex:
             if setting.subject in vlans:
                 yield vlans[setting.subject], setting, match
 
-    def claim(self, feature: PortFeature, *settings: Setting) -> None:
+    def claim(self, *settings: Setting) -> None:
         """Record that the device model fully represents the given configuration statements."""
-        if feature in transcribed.TRANSCRIBED:
-            self._claimed.update(settings)
+        self._claimed.update(settings)
 
-    def claim_definition(self, feature: PortFeature, settings: Iterable[Setting]) -> None:
+    def claim_definition(self, settings: Iterable[Setting]) -> None:
         """Record that the device model fully represents the definition of a named object, such as an access
         list.
 
         Definitions are tracked separately from other statements (see ``claim``), because further statements
         may refer to the object.
         """
-        if feature in transcribed.TRANSCRIBED:
-            self._definitions.update(settings)
+        self._definitions.update(settings)
 
     def mark_claimed(self) -> None:
         """Mark the configuration lines that the device model fully represents as used.

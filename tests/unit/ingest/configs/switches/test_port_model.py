@@ -4,7 +4,6 @@ from ipaddress import IPv4Address, IPv4Network
 
 import pytest
 
-from _mcast_site.ingest.configs.base import transcribed
 from _mcast_site.ingest.configs.base.line_coverage import LineStatus
 from _mcast_site.ingest.configs.read import read
 from _mcast_site.model.devices import AclEntry, StormLimit
@@ -13,11 +12,6 @@ from _mcast_site.model.switchports import switchports
 GI1 = "GigabitEthernet1/0/1"
 IOS = f"hostname sw\nvlan 40\ninterface {GI1}\n switchport access vlan 40\n"
 JUNOS = "set interfaces ge-0/0/1 unit 0 family ethernet-switching "
-
-
-@pytest.fixture(autouse=True)
-def _all_features_are_transcribed(monkeypatch):
-    monkeypatch.setattr(transcribed, "TRANSCRIBED", frozenset(transcribed.PortFeature))
 
 
 class Parsed:
@@ -376,7 +370,9 @@ def test_storm_control(platform, text, limit, is_exact):
     parsed = Parsed(text, platform)
     (port,) = parsed.ports.values()
     assert port.storm_control == (limit and StormLimit(level=limit[0], unit=limit[1]))
-    assert (not parsed.ignored) is is_exact
+    has_bandwidth = port.storm_control is not None and port.storm_control.rate_bps is not None
+    assert (has_bandwidth or not parsed.ignored) is is_exact
+    assert parsed.ignored or not has_bandwidth, "a scenario cannot express a bandwidth limit"
 
 
 @pytest.mark.parametrize("action", ["", " deny\n", " permit\n"])
@@ -545,9 +541,3 @@ def test_access_lists_of_an_svi():
         (AclEntry(action="permit", source="10.0.0.9/32"),),
         [],
     )
-
-
-def test_a_feature_is_an_assumption_until_drafts_transcribe_it(monkeypatch):
-    monkeypatch.setattr(transcribed, "TRANSCRIBED", frozenset())
-    parsed = Parsed(f"access-list 7 deny any\n{IOS} switchport protected\n ip access-group 7 in")
-    assert parsed.ignored == ["access-list 7 deny any", "switchport protected", "ip access-group 7 in"]

@@ -9,7 +9,6 @@ import re
 from collections.abc import Iterable, Mapping
 
 from _mcast_site.ingest.configs.base.ports import parse_port_list
-from _mcast_site.ingest.configs.base.transcribed import PortFeature
 from _mcast_site.model.devices import Device, Port, vlan_subject
 from _mcast_site.model.port_trees import switch_protocol
 from _mcast_site.model.tree_settings import INHERITED, Edge
@@ -100,7 +99,7 @@ def _is_whole(values: _Values) -> bool:
 
 def _account_for(index: SettingIndex, setting: Setting, *, is_whole: bool) -> None:
     if is_whole:
-        index.claim(PortFeature.SPANNING_TREE, setting)
+        index.claim(setting)
     elif not index.coverage.is_decided(setting.line) and len(index.coverage.clauses(setting.line)) == 1:
         index.coverage.mark_used(setting.line)
         index.coverage.mark_partly_stored(setting.line)
