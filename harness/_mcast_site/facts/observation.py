@@ -10,14 +10,10 @@ from typing import ClassVar
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Place:
-    """The location of a line in an input file. Line numbers start at 1.
-
-    ``verified`` is False if no documentation of the line's format was found.
-    """
+    """The location of a line in an input file. Line numbers start at 1."""
 
     source: str
     line: int
-    verified: bool = True
 
     def __str__(self) -> str:
         return f"{self.source}:{self.line}" if self.source else f"line {self.line}"

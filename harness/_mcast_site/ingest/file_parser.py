@@ -329,7 +329,6 @@ def service_output(member: Member, source: str, service: str) -> ParsedOutput:
         host=member.host,
         first=1,
         last=max(1, sum(1 for _ in member.lines())),
-        verified=True,
         facts=(),
         is_configuration=True,
     )
@@ -476,6 +475,6 @@ def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> P
             problems.append(AssumptionCode.FILE_NOT_READ.assumption(file=member.name, reason=reason))
     found = facts_from_summary(listener.summary(last_s), member.host or member.name)
     facts = tuple(replace(fact, at=Place(source=source, line=1)) for fact in found)
-    section = OutputSection(name=CAPTURE, host=member.host, first=1, last=count, verified=True, facts=facts)
+    section = OutputSection(name=CAPTURE, host=member.host, first=1, last=count, facts=facts)
     gap = Gap(kind=GapKind.NOT_CHECKED, reason="any unicast packets in capture files")
     return ParsedOutput(source=source, sections=(section,) if count else (), unknown=(), gaps=(gap,))

@@ -175,9 +175,8 @@ def _reading_lines(reading: ParsedOutput, *, wants_all: bool) -> Iterator[str]:
     yield reading.source or "standard input"
     for section in reading.sections:
         of = f" of {section.host}" if section.host else ""
-        form = "" if section.verified else " (unverified: this output format is not documented)"
         unit = "frames" if section.name == CAPTURE else "lines"
-        yield f"  {unit} {section.first}-{section.last}: {section.name}{of}{form}"
+        yield f"  {unit} {section.first}-{section.last}: {section.name}{of}"
         yield from _fact_lines(section, wants_all=wants_all)
     if reading.unknown:
         yield f"  not understood: {_ranges(reading.unknown)}"

@@ -160,7 +160,6 @@ def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) 
         host=found.device.host,
         first=min(used),
         last=max(used),
-        verified=True,
         facts=tuple(_with_port_facts(_renumber(fact, numbers) for fact in parsed)),
         is_configuration=True,
     )

@@ -162,7 +162,7 @@ def read_log(
         total += len(rows)
         filled += len(rows) - rows.count("")
     result = scanner.finish(source, host)
-    sections = [OutputSection(name=_NAME, host=host, first=1, last=total, verified=True, facts=result.facts)]
+    sections = [OutputSection(name=_NAME, host=host, first=1, last=total, facts=result.facts)]
     contexts = recorder.finish(source, host)
     gaps, lines = list(result.gaps), recorder.lines | result.lines
     for (bus, name, former_name), line in namings.items():
@@ -172,12 +172,10 @@ def read_log(
         sections[0] = replace(sections[0], facts=(*sections[0].facts, naming))
     for shape, kept in others.kept_lines():
         lines.update((line.number, line.text) for line in kept)
-        for context in shape.read(Block(lines=tuple(kept), source=source, host=host), True):
+        for context in shape.read(Block(lines=tuple(kept), source=source, host=host)):
             first, last = kept[0].number, kept[-1].number
             facts = tuple(context.facts)
-            sections.append(
-                OutputSection(name=shape.name, host=host, first=first, last=last, verified=True, facts=facts)
-            )
+            sections.append(OutputSection(name=shape.name, host=host, first=first, last=last, facts=facts))
             gaps += context.gaps
         if gap := others.find_gap(shape, kept, source):
             gaps.append(gap)

@@ -294,10 +294,7 @@ def resolve_omping_hosts(readings: Sequence[ParsedOutput]) -> tuple[ParsedOutput
 
 def _contexts(part: _Part, block: Block) -> Iterable[tuple[str, ParseContext]]:
     if part.shape is not None:
-        return [
-            (context.name or part.shape.name, context)
-            for context in part.shape.read(block, part.shape.verified)
-        ]
+        return [(context.name or part.shape.name, context) for context in part.shape.read(block)]
     if not part.is_json:
         return []
     context = ParseContext(block=block)
@@ -313,7 +310,6 @@ def _section(name: str, context: ParseContext) -> OutputSection:
         host=context.block.host,
         first=min(context.understood),
         last=max(context.understood),
-        verified=context.verified,
         facts=tuple(
             replace(fact, words=redact(fact.words)) if isinstance(fact, HostFilter) else fact
             for fact in context.facts

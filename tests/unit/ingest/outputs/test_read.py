@@ -290,19 +290,6 @@ def test_durations_are_parsed(text, seconds):
     assert parse_duration_s(text) == seconds
 
 
-def test_facts_from_unverified_format_are_marked(monkeypatch):
-    """No form is unverified now; where one is, its facts say so."""
-    from dataclasses import replace  # noqa: PLC0415
-
-    from _mcast_site.ingest.outputs import read as module  # noqa: PLC0415
-
-    doubted = tuple(replace(shape, verified=False) for shape in FORMATS)
-    monkeypatch.setattr(module, "FORMATS", doubted)
-    (section,) = read(sample("fastiron.txt")).sections
-    assert not section.verified
-    assert {fact.at.verified for fact in section.facts} == {False}
-
-
 def test_prefilter_matches_first_line_of_every_format():
     may_begin = build_prefilter(FORMATS)
     for line in {line for text in TEXTS for line in text.splitlines()}:

@@ -55,4 +55,4 @@ def _section(
         for entry in neighbours
     )
     first, last = lines[0].number, lines[-1].number
-    return OutputSection(name=name, host=facts[0].where, first=first, last=last, verified=True, facts=facts)
+    return OutputSection(name=name, host=facts[0].where, first=first, last=last, facts=facts)

@@ -41,7 +41,6 @@ class ParseContext:
 
     block: Block
     name: str = ""
-    verified: bool = True
     is_evaluated: bool = False
     facts: list[Fact] = field(default_factory=list)
     understood: set[int] = field(default_factory=set)
@@ -50,7 +49,7 @@ class ParseContext:
     def at(self, line: Line) -> Place:
         """Mark an input line as recognised by the parser, and return the line's source and number."""
         self.understood.add(line.number)
-        return Place(source=self.block.source, line=line.number, verified=self.verified)
+        return Place(source=self.block.source, line=line.number)
 
     def add[**P](
         self, at: Line | Place, kind: Callable[P, Fact], /, *args: P.args, **values: P.kwargs
@@ -72,14 +71,12 @@ class ParseContext:
 class OutputFormat:
     """A supported format of command output, with a pattern for its first line and a parser.
 
-    The parser returns one ``ParseContext`` for each run of the command. ``verified`` is False if no
-    documentation of the format was found.
+    The parser returns one ``ParseContext`` for each run of the command.
     """
 
     name: str
     begins: re.Pattern[str]
-    read: Callable[[Block, bool], tuple[ParseContext, ...]]
-    verified: bool = True
+    read: Callable[[Block], tuple[ParseContext, ...]]
     holds: tuple[str, ...] = ()
     """Substrings for rejecting lines quickly when the ``begins`` pattern is not anchored.
 
@@ -121,11 +118,11 @@ def define_format(  # noqa: PLR0913  the options are independent keywords
     """
     start = re.compile(begins)
 
-    def parse(block: Block, known: bool) -> tuple[ParseContext, ...]:
+    def parse(block: Block) -> tuple[ParseContext, ...]:
         parts = _outputs(block, once) if each or once else _repetitions(block, start) if repeats else (block,)
         if once and repeats:
             parts = (replace(block, lines=part.lines) for part in parts)
-        contexts = tuple(ParseContext(block=part, verified=known) for part in parts)
+        contexts = tuple(ParseContext(block=part) for part in parts)
         for context in contexts:
             read(context)
         return contexts

@@ -10,16 +10,12 @@ from .text import Line
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OutputSection:
-    """A recognised section of pasted input, with its format name, host, line range and facts.
-
-    ``verified`` is False if no documentation of the format was found.
-    """
+    """A recognised section of pasted input, with its format name, host, line range and facts."""
 
     name: str
     host: str
     first: int
     last: int
-    verified: bool
     facts: tuple[Fact, ...]
     command: str = ""
     is_configuration: bool = False

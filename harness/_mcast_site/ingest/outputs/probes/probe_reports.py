@@ -194,7 +194,7 @@ def _excerpt_counts(tally: SequenceTracker, before: int, last: int) -> tuple[int
     return before, last - before
 
 
-def _omping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
+def _omping(block: Block) -> tuple[ParseContext, ...]:
     """Parse the output of consecutive omping runs.
 
     A repeated "waiting" line or summary line starts a new run.
@@ -207,7 +207,7 @@ def _omping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
         mark = _end_mark(event)
         again = line.number in begin or (mark is not None and mark in ending)
         if not runs or (isinstance(event, WaitingForPeer) and ending) or again:
-            runs.append(_omping_run(block, verified))
+            runs.append(_omping_run(block))
             ending = set()
         if mark is not None:
             ending.add(mark)
@@ -244,9 +244,9 @@ def _end_mark(event: ProbeEvent) -> tuple[str, AnswerCast | None] | None:
             return None
 
 
-def _omping_run(block: Block, verified: bool) -> _Run:
+def _omping_run(block: Block) -> _Run:
     options = _options(block.command)
-    run = _Run(context=ParseContext(block=block, verified=verified), tool="omping", node=block.host)
+    run = _Run(context=ParseContext(block=block), tool="omping", node=block.host)
     run.interval_s = parse_float(options.get("-i")) or 1.0
     run.group = options.get("-m", "")
     return run
@@ -286,7 +286,7 @@ def _tokens(command: str) -> list[str]:
         return command.split()
 
 
-def _ssmping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
+def _ssmping(block: Block) -> tuple[ParseContext, ...]:
     reader = SsmpingParser()
     runs: list[_Run] = []
     tool = "asmping"
@@ -296,9 +296,7 @@ def _ssmping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
             tool = named[1]
         for event in reader.feed(line.text):
             if not runs or isinstance(event, JoinEvent):
-                runs.append(
-                    _Run(context=ParseContext(block=block, verified=verified), tool=tool, node=block.host)
-                )
+                runs.append(_Run(context=ParseContext(block=block), tool=tool, node=block.host))
             runs[-1].take(event, line)
         if runs and _REFUSED.match(line.text):
             _refused(runs[-1], line)
@@ -324,9 +322,9 @@ def _refused(run: _Run, line: Line) -> None:
         )
 
 
-def _mcfirst(block: Block, verified: bool) -> tuple[ParseContext, ...]:
+def _mcfirst(block: Block) -> tuple[ParseContext, ...]:
     reader = McFirstParser()
-    run = _Run(context=ParseContext(block=block, verified=verified), tool="mcfirst", node=block.host)
+    run = _Run(context=ParseContext(block=block), tool="mcfirst", node=block.host)
     for line, event in _events(block.lines, reader.feed):
         run.take(event, line)
     for line in block.lines:
