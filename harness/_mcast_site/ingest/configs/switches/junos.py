@@ -13,7 +13,7 @@ from _mcast_site.model.devices import Device, State, vlan_subject
 from ..base.line_coverage import LineCoverage, LineStatus
 from ..base.platform import Platform
 from ..syntax.junos_paths import tree
-from ..syntax.junos_tree import JunosNode, classify_lines
+from ..syntax.junos_tree import classify_lines
 from .junos_groups import range_members, resolve
 from .junos_ports import read_interfaces
 from .junos_protocols import read_protocols
@@ -29,8 +29,8 @@ _UNIT_REFERENCE = re.compile(
 def _read(coverage: LineCoverage, device: Device) -> None:
     root = tree(coverage)
     names = VlanIndex(doubts=resolve(root, coverage.lines))
-    instances = root.at("routing-instances") or JunosNode(word="")
-    places = (root, *instances.below)
+    instances = root.below_at("routing-instances")
+    places = (root, *instances)
     for place in places:
         read_vlans(device, place, names)
     is_whole = bool(release := root.value("version"))
@@ -42,7 +42,7 @@ def _read(coverage: LineCoverage, device: Device) -> None:
     device.snooping.state = State.DEFAULT_DISABLED if is_whole or is_els else State.UNKNOWN
     device.querier.state = device.snooping.state
     read_interfaces(device, root, names, is_whole=is_whole)
-    for instance in instances.below:
+    for instance in instances:
         for name in instance.values("interface"):
             if name in device.routed:
                 device.routed[name].vrf = instance.word

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
-from itertools import product
+from itertools import islice, product
 
 from _mcast_site.ingest.outputs.base.text import Line
 from ..base.notes import CodedNote, Note, NoteCode
@@ -107,8 +107,7 @@ def resolve(root: JunosNode, lines: Iterable[Line]) -> list[tuple[Line, Note]]:
     """
     heir = _Inheritance(groups=root.at("groups") or JunosNode(word="groups"))
     interfaces = root.at("interfaces") or JunosNode(word="interfaces")
-    ranges = interfaces.at("interface-range") or JunosNode(word="")
-    for port_range in ranges.below:
+    for port_range in interfaces.below_at("interface-range"):
         source = JunosNode(word=port_range.word, children={**port_range.children})
         for word in ("member", "member-range"):
             source.children.pop(word, None)
@@ -127,8 +126,8 @@ def resolve(root: JunosNode, lines: Iterable[Line]) -> list[tuple[Line, Note]]:
 def range_members(root: JunosNode) -> dict[str, list[str]]:
     """Return the member ports of each interface range."""
     interfaces = root.at("interfaces") or JunosNode(word="interfaces")
-    ranges = interfaces.at("interface-range") or JunosNode(word="")
-    return {port_range.word: _members(port_range, interfaces, []) for port_range in ranges.below}
+    ranges = interfaces.below_at("interface-range")
+    return {port_range.word: _members(port_range, interfaces, []) for port_range in ranges}
 
 
 def _places(group: JunosNode, path: Iterable[str]) -> list[JunosNode]:
@@ -154,15 +153,14 @@ def _members(port_range: JunosNode, interfaces: JunosNode, doubts: list[tuple[Li
     A wildcard pattern matches only the ports that are mentioned elsewhere in the configuration.
     """
     found: list[str] = []
-    ranges = port_range.at("member-range")
-    for first in ranges.below if ranges is not None else ():
+    for first in port_range.below_at("member-range"):
         ports = _expand_range(first.word, first.value("to"))
         found.extend(ports)
+        # The source line of the statement is attached to the node of its last port.
         if ports[1:] and ports[0].rpartition("/")[0] != ports[-1].rpartition("/")[0]:
             reason = "only the first and the last port of a range across modules are modelled"
-            doubts.extend((line, reason) for last in _range_end(first) for line in last.lines)
-    members = port_range.at("member")
-    for member in members.below if members is not None else ():
+            doubts.extend((line, reason) for last in first.below_at("to") for line in last.lines)
+    for member in port_range.below_at("member"):
         member.is_used = True
         for name in _choices(member.word):
             if "*" in name or "?" in name:
@@ -172,19 +170,10 @@ def _members(port_range: JunosNode, interfaces: JunosNode, doubts: list[tuple[Li
                 found.append(name)
     if len(found) > _MAX_PORTS:
         reason = f"only the first {_MAX_PORTS} ports of an interface range are modelled"
-        listed = [last for first in ranges.below for last in _range_end(first)] if ranges is not None else []
-        listed += members.below if members is not None else ()
+        listed = [last for first in port_range.below_at("member-range") for last in first.below_at("to")]
+        listed += port_range.below_at("member")
         doubts.extend((line, reason) for node in listed for line in node.lines)
     return found[:_MAX_PORTS]
-
-
-def _range_end(first: JunosNode) -> tuple[JunosNode, ...]:
-    """Return the tree node for the last port of a ``member-range`` statement.
-
-    The statement's source line is attached to this node.
-    """
-    to = first.at("to")
-    return () if to is None else to.below
 
 
 def _expand_range(first: str, last: str) -> list[str]:
@@ -203,7 +192,7 @@ def _choices(name: str) -> list[str]:
     if len(parts) > 2 * 3 + 1:
         return [name]
     choices = [_numbers(part) if at % 2 else [part] for at, part in enumerate(parts)]
-    return ["".join(parts) for _, parts in zip(range(_MAX_PORTS), product(*choices), strict=False)]
+    return ["".join(parts) for parts in islice(product(*choices), _MAX_PORTS)]
 
 
 def _numbers(text: str) -> list[str]:

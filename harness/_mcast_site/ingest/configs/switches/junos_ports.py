@@ -20,12 +20,12 @@ _SORT_WIDTH = 6
 _SWITCHING = ("ethernet-switching", "bridge")
 _OPTIONS = ("ether-options", "gigether-options", "fastether-options")
 _PARENTS = ("802.3ad", "redundant-parent")
+_LIMIT_UNITS = {"bandwidth-percentage": " %", "level": " %", "bandwidth-level": " kbps", "bandwidth": " kbps"}
 
 
 def read_interfaces(device: Device, root: JunosNode, names: VlanIndex, *, is_whole: bool) -> None:
     """Parse all interfaces of a Junos configuration. The VLANs must be parsed first."""
-    interfaces = root.at("interfaces")
-    for node in sorted(interfaces.below, key=_in_order) if interfaces is not None else ():
+    for node in sorted(root.below_at("interfaces"), key=_in_order):
         if node.word not in {"interface-range", "traceoptions"}:
             _interface(device, node, names, is_whole=is_whole)
     for name, numbers in names.ports.items():
@@ -43,8 +43,7 @@ def _in_order(node: JunosNode) -> list[str]:
 
 
 def _interface(device: Device, node: JunosNode, names: VlanIndex, *, is_whole: bool) -> None:
-    units = node.at("unit")
-    below = units.below if units is not None else ()
+    below = node.below_at("unit")
     switching = [
         family_node for unit in below for family in _SWITCHING if (family_node := unit.at("family", family))
     ]
@@ -56,14 +55,13 @@ def _interface(device: Device, node: JunosNode, names: VlanIndex, *, is_whole: b
             port.mode = "routed"  # only ``family ethernet-switching`` makes an interface a switch port
         if is_lag:
             port.members = device.lag(node.word).members
-            is_lacp = node.at("aggregated-ether-options", "lacp")
-            if is_lacp is not None:
-                is_lacp.use_all()
+            lacp = node.at("aggregated-ether-options", "lacp")
+            if lacp is not None:
+                lacp.use_all()
+                port.lacp = "active" if lacp.at("active") else "passive"
             if node.take("aggregated-ether-options", "mc-ae"):
                 port.settings["multi_chassis"] = True
-            if is_lacp is not None:
-                port.lacp = "active" if is_lacp.at("active") else "passive"
-            port.bundling = "lacp" if is_lacp is not None else "static" if is_whole else ""
+            port.bundling = "lacp" if lacp is not None else "static" if is_whole else ""
             device.lags[node.word] = port
         elif switching or has_lines or not below:
             device.ports[node.word] = port
@@ -91,9 +89,8 @@ def _port(device: Device, port: Port, node: JunosNode, names: VlanIndex) -> bool
             if lag := node.value(options, parent):
                 port.lag, port.mode = lag, "member"
                 device.lag(lag).members.append(port.name)
-    units = node.at("unit")
     is_switched = False
-    for unit in units.below if units is not None else ():
+    for unit in node.below_at("unit"):
         for family in _SWITCHING:
             found = unit.at("family", family)
             if found is not None:
@@ -167,8 +164,7 @@ def _routed(device: Device, node: JunosNode, unit: JunosNode, names: VlanIndex) 
     found.ip_mtu = inet.number("mtu")
     if inet.take("dhcp") or inet.take("dhcp-client"):
         found.address = "dhcp"
-    addresses = inet.at("address")
-    for address in addresses.below if addresses is not None else ():
+    for address in inet.below_at("address"):
         text = parse_address((address.word, "32"))
         if add_address(found, text, is_primary=address.at("primary") is not None):
             address.use_all()
@@ -179,24 +175,21 @@ def _filters(root: JunosNode, names: VlanIndex) -> None:
 
     Scenarios cannot model these filters.
     """
-    interfaces, vlans = root.at("interfaces"), root.at("vlans")
-    units = (unit for interface in _below(interfaces) for unit in _below(interface.at("unit")))
+    units = (unit for interface in root.below_at("interfaces") for unit in interface.below_at("unit"))
     places = [
         (node, family) for unit in units for family in _SWITCHING if (node := unit.at("family", family))
     ]
-    places += [(vlan, _SWITCHING[0]) for vlan in _below(vlans)]
+    places += [(vlan, _SWITCHING[0]) for vlan in root.below_at("vlans")]
     for place, family in places:
         filters = place.at("filter") or place.at("forwarding-options", "filter")
-        for name in (node.word for direction in _below(filters) for node in _below(direction)):
+        if filters is None:
+            continue
+        for name in (node.word for direction in filters.below for node in direction.below):
             found = root.at("firewall", "family", family, "filter", name)
-            if filters is not None and (found is None or _discards(found)):
+            if found is None or _discards(found):
                 names.doubt(
                     filters, f"the filter {name} may drop multicast", AssumptionTopic.MULTICAST_CONTROL
                 )
-
-
-def _below(node: JunosNode | None) -> tuple[JunosNode, ...]:
-    return node.below if node is not None else ()
 
 
 def _discards(node: JunosNode) -> bool:
@@ -205,24 +198,21 @@ def _discards(node: JunosNode) -> bool:
 
 def _storm_control(device: Device, root: JunosNode) -> None:
     """Apply storm control profiles and legacy EX storm control settings to the ports."""
-    profiles = root.at("forwarding-options", "storm-control-profiles") or JunosNode(word="")
-    limits = {profile.word: _limit(profile.at("all") or profile) for profile in profiles.below}
+    profiles = root.below_at("forwarding-options", "storm-control-profiles")
+    limits = {profile.word: _limit(profile.at("all") or profile) for profile in profiles}
     for port in (*device.ports.values(), *device.lags.values()):
         name = port.settings.get("multicast_limit")
         if isinstance(name, str):
             _set_limit(port, limits.get(name, f"profile {name}"))
-    older = root.at("ethernet-switching-options", "storm-control", "interface") or JunosNode(word="")
-    for entry in older.below:
+    for entry in root.below_at("ethernet-switching-options", "storm-control", "interface"):
         limit = _limit(entry)
         if not entry.below:
             limit = ""  # The factory setting limits only floods that take most of a link's bandwidth.
         names = (*device.ports, *device.lags) if entry.word == "all" else (entry.word.partition(".")[0],)
         for name in names:
-            if (
-                entry.word != "all"
-                or "multicast_limit" not in (device.lags.get(name) or device.port(name)).settings
-            ):
-                _set_limit(device.lags.get(name) or device.port(name), limit)
+            port = device.lags.get(name) or device.port(name)
+            if entry.word != "all" or "multicast_limit" not in port.settings:
+                _set_limit(port, limit)
 
 
 def _set_limit(port: Port, limit: str) -> None:
@@ -243,12 +233,7 @@ def _limit(node: JunosNode) -> str:
     node.use_all()
     if node.at("no-multicast") is not None:
         return ""
-    for words, unit in (
-        (("bandwidth-percentage",), " %"),
-        (("level",), " %"),
-        (("bandwidth-level",), " kbps"),
-        (("bandwidth",), " kbps"),
-    ):
-        if value := node.value(*words):
+    for word, unit in _LIMIT_UNITS.items():
+        if value := node.value(word):
             return value + unit
     return "as shipped"

@@ -1,6 +1,7 @@
 """Parser for Junos snooping, querier and multicast routing settings."""
 
 import re
+from collections.abc import Iterable
 
 from _mcast_site.model.devices import (
     Device,
@@ -38,8 +39,7 @@ def read_protocols(device: Device, place: JunosNode, names: VlanIndex) -> None:
         for word, groups in (("igmp-snooping", device), ("mld-snooping", device.mld)):
             _snooping(groups, protocols.children.get(word), names, place)
         _routers(device, protocols, names, place.word)
-    domains = place.at("bridge-domains")
-    for domain in domains.below if domains is not None else ():
+    for domain in place.below_at("bridge-domains"):
         for word, groups in (("igmp-snooping", device), ("mld-snooping", device.mld)):
             found = domain.at("protocols", word)
             if found is not None:
@@ -79,8 +79,8 @@ def _snooping(groups: Groups, found: JunosNode | None, names: VlanIndex, place: 
 
 def _vlans_in(place: JunosNode, names: VlanIndex) -> tuple[int, ...]:
     """Return the VLANs of a routing instance. ``vlan all`` in that instance refers to these VLANs."""
-    declared = [node for kind in ("vlans", "bridge-domains") if (node := place.at(kind)) is not None]
-    return tuple(number for node in declared for vlan in node.below for number in names.of(vlan.word) or ())
+    declared = (*place.below_at("vlans"), *place.below_at("bridge-domains"))
+    return tuple(number for vlan in declared for number in names.of(vlan.word) or ())
 
 
 def _of_vlan(groups: Groups, node: JunosNode, snooping: Feature, number: int | None) -> None:
@@ -105,8 +105,7 @@ def _of_vlan(groups: Groups, node: JunosNode, snooping: Feature, number: int | N
     if proxy is not None:
         proxy.use_all()
         snooping.settings["proxy"] = True
-    ports = node.at("interface")
-    for port in ports.below if ports is not None else ():
+    for port in node.below_at("interface"):
         _at_port(groups, port, snooping, number)
 
 
@@ -114,8 +113,7 @@ def _at_port(groups: Groups, port: JunosNode, snooping: Feature, number: int | N
     if port.take("multicast-router-interface"):
         before = snooping.settings.get("router_ports")
         snooping.settings["router_ports"] = f"{before}, {port.word}" if before else port.word
-    static = port.at("static", "group")
-    for group in static.below if static is not None else ():
+    for group in port.below_at("static", "group"):
         group.is_used = True
         groups.static_groups.append(StaticGroupEntry(group=group.word, vlan=number, ports=(port.word,)))
 
@@ -150,14 +148,13 @@ def _routers(device: Device, protocols: JunosNode, names: VlanIndex, vrf: str) -
                     for line in entry.children["disable"].lines:
                         found.lines["igmp"] = line.number
             entry.is_used = True
-    pim = protocols.at("pim", "interface")
-    for entry in _all_first(pim):
+    for entry in _all_first(protocols.below_at("pim", "interface")):
         entry.is_used = True
         mode = entry.value("mode") or "sparse"
         for found in _named(device, entry, names, vrf):
             found.pim = "" if entry.take("disable") else mode
             found.runs_mld = bool(found.pim)
-    for entry in _all_first(protocols.at("mld", "interface")):
+    for entry in _all_first(protocols.below_at("mld", "interface")):
         entry.is_used = True
         for found in _named(device, entry, names, vrf):
             found.runs_mld = not entry.take("disable")
@@ -168,8 +165,7 @@ def _interfaces(igmp: JunosNode, names: VlanIndex) -> list[JunosNode]:
 
     Entries that are listed without the ``interface`` keyword are included.
     """
-    listed = igmp.at("interface")
-    found = _all_first(listed)
+    found = _all_first(igmp.below_at("interface"))
     for child in igmp.below:
         if _INTERFACE.match(child.word):
             found.append(child)
@@ -178,13 +174,12 @@ def _interfaces(igmp: JunosNode, names: VlanIndex) -> list[JunosNode]:
     return found
 
 
-def _all_first(interfaces: JunosNode | None) -> list[JunosNode]:
+def _all_first(interfaces: Iterable[JunosNode]) -> list[JunosNode]:
     """Return the interface entries of a Junos protocol, with the ``interface all`` entry first.
 
     This order lets the settings of individual interfaces override the settings for all interfaces.
     """
-    below = interfaces.below if interfaces is not None else ()
-    return sorted(below, key=lambda node: node.word != "all")
+    return sorted(interfaces, key=lambda node: node.word != "all")
 
 
 def _named(device: Device, node: JunosNode, names: VlanIndex, vrf: str) -> list[RoutedInterface]:

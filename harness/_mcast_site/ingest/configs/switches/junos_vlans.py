@@ -41,9 +41,8 @@ class VlanIndex:
 def read_vlans(device: Device, place: JunosNode, names: VlanIndex) -> None:
     """Parse the VLANs and bridge domains of a switch, router or routing instance."""
     for kind in ("vlans", "bridge-domains"):
-        found = place.at(kind)
         owners: dict[int, str] = {}
-        for node in found.below if found is not None else ():
+        for node in place.below_at(kind):
             _vlan(device, node, names)
             others = {owners.setdefault(number, node.word) for number in names.numbers.get(node.word, ())}
             if others - {node.word}:
@@ -71,7 +70,6 @@ def _vlan(device: Device, node: JunosNode, names: VlanIndex) -> None:
         vlan.name = node.word
     if routed:
         names.routed[routed] = numbers[0]
-    ports = node.at("interface")
-    for port in ports.below if ports is not None else ():
+    for port in node.below_at("interface"):
         port.is_used = True
         names.ports.setdefault(port.word.partition(".")[0], []).extend(numbers)

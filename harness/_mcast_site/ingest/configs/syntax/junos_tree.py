@@ -86,6 +86,11 @@ class JunosNode:
                 return None
         return found
 
+    def below_at(self, *words: str) -> tuple[JunosNode, ...]:
+        """Return the active children of the node at a relative path. There are none if it is missing."""
+        found = self.at(*words)
+        return () if found is None else found.below
+
     def take(self, *words: str) -> bool:
         """Return whether a keyword path exists below this tree node, and mark the node at that
         path as used.
@@ -100,25 +105,21 @@ class JunosNode:
 
         Return an empty string if the path has no value.
         """
-        found = self.at(*words)
-        for child in found.below if found is not None else ():
+        for child in self.below_at(*words):
             child.is_used = True
             return child.word
         return ""
 
     def values(self, *words: str) -> tuple[str, ...]:
         """Return all values at a keyword path below this tree node, and mark them as used."""
-        found = self.at(*words)
-        if found is None:
-            return ()
-        for child in found.below:
+        children = self.below_at(*words)
+        for child in children:
             child.is_used = True
-        return tuple(child.word for child in found.below)
+        return tuple(child.word for child in children)
 
     def number(self, *words: str) -> int | None:
         """Return the integer at a keyword path below this tree node, and mark the value as used."""
-        found = self.at(*words)
-        for child in found.below if found is not None else ():
+        for child in self.below_at(*words):
             if child.word.isascii() and child.word.isdigit() and len(child.word) < _MAX_DIGITS:
                 child.is_used = True
                 return int(child.word)
@@ -128,8 +129,7 @@ class JunosNode:
         """Return the integer or decimal number at a keyword path below this tree node, and mark the value as
         used.
         """
-        found = self.at(*words)
-        for child in found.below if found is not None else ():
+        for child in self.below_at(*words):
             if _DECIMAL.fullmatch(child.word):
                 child.is_used = True
                 return float(child.word) if "." in child.word else int(child.word)
