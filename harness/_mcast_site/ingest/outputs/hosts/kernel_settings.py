@@ -11,6 +11,7 @@ from _mcast_site.facts.hosts import CAPACITY_SETTINGS
 from _mcast_site.facts.snooping import Family, Snooping
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
+from .links import bridge_label
 
 _SETTING = re.compile(
     r"^(?:/proc/sys/)?(?P<key>(?:net|kernel|vm|fs|abi|debug|dev|user|sunrpc|crypto)[./][\w./@:-]+?)"
@@ -45,7 +46,7 @@ def _bridges(context: ParseContext) -> None:
         for family in Family:
             context.facts.append(
                 Snooping(
-                    where=f"{name} of {context.block.host}" if context.block.host else name,
+                    where=bridge_label(context, name),
                     at=context.at(line),
                     family=family,
                     on=values.get("snooping", "1") != "0",

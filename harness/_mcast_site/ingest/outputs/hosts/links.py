@@ -83,21 +83,17 @@ def add_links(context: ParseContext, links: Sequence[LinkRecord]) -> None:
 
 def _add_settings(context: ParseContext, interface: Interface, link: LinkRecord, at: Place) -> None:
     """Add the facts that configuration files also provide: addresses, MTU, snooping and tunnel group."""
-    where, name = interface.where, interface.name
+    name = interface.name
     for address in _addresses(link):
         if is_relevant_address(address):
-            context.facts.append(HostAddress(where=where, at=at, address=address, interface=name, tool="ip"))
+            context.add(at, HostAddress, address=address, interface=name, tool="ip")
     if interface.mtu is not None:
         is_port = bool(interface.port_options or _BRIDGE_NAME.match(interface.master))
         bridge = interface.master if is_port else ""
-        context.facts.append(
-            InterfaceMtu(where=where, at=at, interface=name, mtu=interface.mtu, bridge=bridge)
-        )
+        context.add(at, InterfaceMtu, interface=name, mtu=interface.mtu, bridge=bridge)
     _add_snooping(context, name, at, interface.options)
     if group := interface.options.get("group"):
-        context.facts.append(
-            TunnelGroup(where=where, at=at, group=group, interface=name, via=interface.underlay)
-        )
+        context.add(at, TunnelGroup, group=group, interface=name, via=interface.underlay)
 
 
 def is_relevant_address(address: str) -> bool:

@@ -40,12 +40,10 @@ def _add_memberships(parse: Callable[[ParseContext], _Entries], context: ParseCo
             if address.is_multicast:
                 entries.append((str(address), interface))
                 if not LINK_LOCAL.match(str(address)):
-                    context.facts.append(
-                        GroupJoined(where=context.block.host, at=at, group=str(address), interface=interface)
-                    )
+                    context.add(at, GroupJoined, group=str(address), interface=interface)
     if entries:
         first = context.at(context.block.lines[0])
-        context.facts.append(MembershipList(where=context.block.host, at=first, entries=tuple(entries)))
+        context.add(first, MembershipList, entries=tuple(entries))
 
 
 def _igmp(context: ParseContext) -> _Entries:

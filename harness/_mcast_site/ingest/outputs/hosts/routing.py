@@ -65,14 +65,12 @@ def add_routes(
     version = None if command is None else 6 if "-6 " in command["options"] else 4
     routes = [route for entry in entries for route in _route(entry, version)]
     context.is_evaluated = True
-    context.facts.append(
-        RouteTable(
-            where=context.block.host,
-            at=at,
-            routes=tuple(routes),
-            version=None if is_excerpt else version,
-            all_tables=command is not None and bool(command["all"]),
-        )
+    context.add(
+        at,
+        RouteTable,
+        routes=tuple(routes),
+        version=None if is_excerpt else version,
+        all_tables=command is not None and bool(command["all"]),
     )
 
 
@@ -158,15 +156,13 @@ def _multicast_routes(context: ParseContext) -> None:
         if (match := _MULTICAST_ROUTE.match(line.text)) and parse_ip_address(match["group"]):
             sources = [address for address in parse_ip_address(match["source"]) if not address.is_unspecified]
             outgoing = _OUTGOING.findall(match["outgoing"] or "")
-            context.facts.append(
-                MulticastRoute(
-                    where=context.block.host,
-                    at=context.at(line),
-                    group=match["group"],
-                    source=next(map(str, sources), ""),
-                    incoming="" if match["incoming"] == "unresolved" else match["incoming"],
-                    outgoing=tuple((name, int(threshold or 1)) for name, threshold in outgoing),
-                )
+            context.add(
+                line,
+                MulticastRoute,
+                group=match["group"],
+                source=next(map(str, sources), ""),
+                incoming="" if match["incoming"] == "unresolved" else match["incoming"],
+                outgoing=tuple((name, int(threshold or 1)) for name, threshold in outgoing),
             )
         elif re.match(r"\s*(?:\d+ packets, \d+ bytes|Age +\d)", line.text):
             context.at(line)

@@ -75,28 +75,23 @@ def _record(context: ParseContext, counts: _Counts, found: list[tuple[str, str]]
 
 
 def _add_counters(context: ParseContext, counts: _Counts) -> None:
-    where = context.block.host
     # Without -a, nstat prints the increase since its last run.
     is_nstat = "nstat" in context.block.command or context.block.lines[0].text == "#kernel"
     is_cumulative = not is_nstat or re.search(r" -[a-z]*a| --ignore", context.block.command) is not None
     for name, (count, at) in counts.items():
         if name.endswith("IPReversePathFilter"):
-            context.facts.append(
-                ReversePathDrops(where=where, at=at, packets=count, is_cumulative=is_cumulative)
-            )
+            context.add(at, ReversePathDrops, packets=count, is_cumulative=is_cumulative)
         elif name in {"UdpRcvbufErrors", "Udp6RcvbufErrors"}:
             received = counts.get(name.replace("RcvbufErrors", "InDatagrams"))
             others = (name.replace("Rcvbuf", kind) for kind in ("InCsum", "Sndbuf"))
-            context.facts.append(
-                UdpCounters(
-                    where=where,
-                    at=at,
-                    received=received[0] if received else None,
-                    overflows=count,
-                    version=6 if "6" in name else 4,
-                    is_cumulative=is_cumulative,
-                    errors=tuple((key, counts[key][0]) for key in others if key in counts and counts[key][0]),
-                )
+            context.add(
+                at,
+                UdpCounters,
+                received=received[0] if received else None,
+                overflows=count,
+                version=6 if "6" in name else 4,
+                is_cumulative=is_cumulative,
+                errors=tuple((key, counts[key][0]) for key in others if key in counts and counts[key][0]),
             )
         elif name in {"UdpInCsumErrors", "IpReasmFails"} and count:
             reason = "checksum and reassembly errors"
@@ -110,9 +105,7 @@ def _softnet(context: ParseContext) -> None:
     """Parse /proc/net/softnet_stat, which has one row of hexadecimal counters for each CPU."""
     rows = [(match, context.at(line)) for line in context.block.lines if (match := _SOFTNET.match(line.text))]
     processed, drops = (sum(int(match[column], 16) for match, _ in rows) for column in (1, 2))
-    context.facts.append(
-        BacklogCounters(where=context.block.host, at=rows[0][1], processed=processed, drops=drops)
-    )
+    context.add(rows[0][1], BacklogCounters, processed=processed, drops=drops)
 
 
 _QUEUES = r"(?P<receive>\d{1,20}) +(?P<send>\d{1,20})"
@@ -197,16 +190,14 @@ _PROC_TITLE = r"^\s*sl +local_address +rem(?:ote)?_address .* drops$"
 def _proc_udp(context: ParseContext) -> None:
     for line in context.block.lines:
         if row := parse_udp_row(line.text, "little"):
-            context.facts.append(
-                UdpSocket(
-                    where=context.block.host,
-                    at=context.at(line),
-                    address=str(row.address),
-                    port=row.port,
-                    drops=row.drops,
-                    receive_queue=row.receive_queue,
-                    send_queue=row.send_queue,
-                )
+            context.add(
+                line,
+                UdpSocket,
+                address=str(row.address),
+                port=row.port,
+                drops=row.drops,
+                receive_queue=row.receive_queue,
+                send_queue=row.send_queue,
             )
         elif re.match(_PROC_TITLE, line.text):
             context.at(line)

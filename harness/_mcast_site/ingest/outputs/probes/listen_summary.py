@@ -53,11 +53,7 @@ def _summary(context: ParseContext) -> None:
             if part.startswith(("data", "flooded")):
                 _stream(context, line, where, flooded=part.startswith("flooded"))
             elif part in _OWN_GROUPS and (joined := _OWN.match(line.text)):
-                context.facts.append(
-                    GroupJoined(
-                        where=context.block.host, at=context.at(line), group=joined["group"], interface=where
-                    )
-                )
+                context.add(line, GroupJoined, group=joined["group"], interface=where)
         elif line.text.startswith("    "):
             context.at(line)  # details of the preceding querier
             if loser := _LOSER.match(line.text):
@@ -116,16 +112,14 @@ def _stream(context: ParseContext, line: Line, interface: str, *, flooded: bool)
             )
         )
         return
-    context.facts.append(
-        GroupArrived(
-            where=context.block.host,
-            at=at,
-            group=match["group"],
-            source=match["source"],
-            datagrams=datagrams,
-            interface=interface,
-            port=int(match["port"]) if match["port"] else None,
-        )
+    context.add(
+        at,
+        GroupArrived,
+        group=match["group"],
+        source=match["source"],
+        datagrams=datagrams,
+        interface=interface,
+        port=int(match["port"]) if match["port"] else None,
     )
 
 

@@ -88,7 +88,7 @@ class _Run:
             case PingStarted(peer=peer, own=own):
                 self.node, self.peer, self.begun = own, peer, True
                 if self.context.block.host not in {"", own}:
-                    self.context.facts.append(HostAddress(where=self.context.block.host, at=at, address=own))
+                    self.context.add(at, HostAddress, address=own)
             case ParsedReply():
                 self._answer(event, line)
             case ParsedStatistics():

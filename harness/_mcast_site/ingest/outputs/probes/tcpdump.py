@@ -166,11 +166,7 @@ class _Capture:
 
     def _add_empty_capture(self, line: Line) -> None:
         context, selectors = self._context, tuple(_SELECTOR.findall(self._context.block.command))
-        context.facts.append(
-            EmptyCapture(
-                where=context.block.host, at=context.at(line), interface=self._interface, selectors=selectors
-            )
-        )
+        context.add(line, EmptyCapture, interface=self._interface, selectors=selectors)
 
     def _track(self, line: Line, flow: re.Match[str], interface: str) -> None:
         """Track VRRP masters and unanswered queries in both incoming and outgoing packets."""
@@ -321,24 +317,9 @@ class _Capture:
         )
         for family, line in self._messages.items():
             if long_enough and not any(known_family is family for known_family, _ in self._queriers):
-                self._context.facts.append(
-                    NoQuerier(
-                        where=self._context.block.host,
-                        at=self._context.at(line),
-                        family=family,
-                        heard_for_s=lasted_s,
-                    )
-                )
+                self._context.add(line, NoQuerier, family=family, heard_for_s=lasted_s)
         for (group, source), (line, version) in self._reports.items():
-            self._context.facts.append(
-                GroupReported(
-                    where=self._context.block.host,
-                    at=self._context.at(line),
-                    group=group,
-                    source=source,
-                    version=version,
-                )
-            )
+            self._context.add(line, GroupReported, group=group, source=source, version=version)
         for (group, source, interface, is_outgoing), stream in self._streams.items():
             kind = GroupCaptured if is_outgoing or group.startswith(_WELL_KNOWN_GROUPS) else GroupArrived
             self._context.facts.append(
@@ -359,16 +340,14 @@ class _Capture:
         times_s = querier.times_s
         several = len(times_s) > 2  # the first two may be startup queries
         every_s = round((times_s[-1] - times_s[0]) / (len(times_s) - 1)) if several else None
-        self._context.facts.append(
-            QuerierSeen(
-                where=self._context.block.host,
-                at=self._context.at(querier.line),
-                family=family,
-                address=address,
-                version=querier.version,
-                interval_s=float(every_s) if every_s else None,
-                after_losing=self._after_losing(family, address, times_s),
-            )
+        self._context.add(
+            querier.line,
+            QuerierSeen,
+            family=family,
+            address=address,
+            version=querier.version,
+            interval_s=float(every_s) if every_s else None,
+            after_losing=self._after_losing(family, address, times_s),
         )
 
     def _after_losing(self, family: Family, address: str, times_s: list[float]) -> int:
@@ -483,12 +462,4 @@ class _MasterTracker:
                 context.report(router.second, f"the VRRP master of virtual router {vrid} changed")
                 continue
             senders = tuple(sorted(router.priorities.items(), key=lambda sender: -sender[1]))
-            context.facts.append(
-                VrrpMasters(
-                    where=context.block.host,
-                    at=context.at(router.second),
-                    vrid=vrid,
-                    senders=senders,
-                    interface=interface,
-                )
-            )
+            context.add(router.second, VrrpMasters, vrid=vrid, senders=senders, interface=interface)

@@ -106,16 +106,14 @@ def _own_querier(context: ParseContext, values: dict[str, tuple[str, Line]]) -> 
     mode, line = values.get("igmp snooping querier mode") or values["admin mode"]
     address = values.get("querier address", ("", line))[0]
     interval = values.get("querier query interval") or values.get("query interval (secs)") or ("", line)
-    context.facts.append(
-        Snooping(
-            where=context.block.host,
-            at=context.at(line),
-            family=Family.IGMP,
-            on=None,
-            querier=mode.startswith("Enable"),
-            querier_address="" if address == "0.0.0.0" else address,  # noqa: S104  not a bind address
-            query_interval_s=parse_float(interval[0]),
-        )
+    context.add(
+        line,
+        Snooping,
+        family=Family.IGMP,
+        on=None,
+        querier=mode.startswith("Enable"),
+        querier_address="" if address == "0.0.0.0" else address,  # noqa: S104  not a bind address
+        query_interval_s=parse_float(interval[0]),
     )
 
 

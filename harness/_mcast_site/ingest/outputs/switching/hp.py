@@ -199,23 +199,20 @@ def _comware_vlan(
     asks = _QUERIER.match(querier[0])
     drops = values["Drop-unknown"][0].lower() == "enabled" if "Drop-unknown" in values else None
     source = values.get("General-query source IP", ("", state[1]))[0]
-    where = context.block.host
-    context.facts.append(
-        Snooping(
-            where=where,
-            at=context.at(state[1]),
-            family=family,
-            on=state[0].lower() == "enabled",
-            vlan=vlan,
-            querier=asks is not None if "Querier" in values else None,
-            membership_s=seconds("Host-aging-time"),
-            query_interval_s=seconds("Query-interval"),
-            response_s=seconds("Max-response-time"),
-            drops_unregistered=drops,
-            zero_source=source == "0.0.0.0",  # noqa: S104  not a bind address
-            version=parse_int(values["Version"][0]) if "Version" in values else None,
-            router_port_s=seconds("Router-aging-time"),
-        )
+    context.add(
+        state[1],
+        Snooping,
+        family=family,
+        on=state[0].lower() == "enabled",
+        vlan=vlan,
+        querier=asks is not None if "Querier" in values else None,
+        membership_s=seconds("Host-aging-time"),
+        query_interval_s=seconds("Query-interval"),
+        response_s=seconds("Max-response-time"),
+        drops_unregistered=drops,
+        zero_source=source == "0.0.0.0",  # noqa: S104  not a bind address
+        version=parse_int(values["Version"][0]) if "Version" in values else None,
+        router_port_s=seconds("Router-aging-time"),
     )
     if asks is not None and asks["address"]:
         context.add(
