@@ -29,6 +29,14 @@ class Block:
     command: str = ""
 
 
+class Fields(dict[str, tuple[str, Line]]):
+    """The value and the line of each key in a section of key/value lines."""
+
+    def text(self, key: str, default: str = "") -> str:
+        """Return the value of a key, or ``default`` if the section lacks the key."""
+        return self[key][0] if key in self else default
+
+
 @dataclass(slots=True, kw_only=True)
 class ParseContext:
     """The state of parsing a block of command output: the facts found and the numbers of the recognised

@@ -5,8 +5,7 @@ The formats follow the source of releases 7 to 10 (pimd/pim_cmd.c, pim6_mld.c).
 
 import re
 
-from ..base.output_format import ADDRESS, IGMP_COMMAND, ParseContext, define_format, parse_int
-from ..base.text import Line
+from ..base.output_format import ADDRESS, IGMP_COMMAND, Fields, ParseContext, define_format, parse_int
 from .router_groups import add_member
 from .router_interfaces import add_querier
 
@@ -42,10 +41,10 @@ _PAIR = re.compile(r"^\s*(?P<key>[A-Z][\w ,*/.-]{1,30}?) *: +(?P<value>\S.*)$")
 
 def _detail(context: ParseContext) -> None:
     """Parse FRRouting's detailed output, which has a section of key/value lines for each interface."""
-    found: list[tuple[str, dict[str, tuple[str, Line]]]] = []
+    found: list[tuple[str, Fields]] = []
     for line in context.block.lines:
         if begun := _NAME.match(line.text):
-            found.append((begun["igmp"] or begun["mld"], {}))
+            found.append((begun["igmp"] or begun["mld"], Fields()))
         elif found and (pair := _PAIR.match(line.text)):
             found[-1][1].setdefault(pair["key"], (pair["value"], line))
         elif not re.match(r"^(?:Querier|Timers|IGMP State|Flags|-+|\s.*)$", line.text):
@@ -55,12 +54,12 @@ def _detail(context: ParseContext) -> None:
         if not values.keys() & {"QuerierIp", "Querier"}:
             continue
         querier, line = values.get("QuerierIp") or values["Querier"]
-        own = "(this " in querier or values.get("Querier", ("",))[0] == "local"
+        own = "(this " in querier or values.text("Querier") == "local"
         address = querier.split()[0]
         if address in {"local", "other"}:
-            address = values.get("Address", ("",))[0] if own else ""
-        version = values.get("Version") or values.get("MLD version") or ("",)
-        add_querier(context, line, (name, address, version[0]), own=own)
+            address = values.text("Address") if own else ""
+        version = values.text("Version") or values.text("MLD version")
+        add_querier(context, line, (name, address, version), own=own)
 
 
 _STATISTICS = r"^IGMP (?:RX )?statistics$"
@@ -73,18 +72,18 @@ def _statistics(context: ParseContext) -> None:
     Received queries imply that another querier exists, but a count of zero may only mean that the daemon
     started recently.
     """
-    values: dict[str, tuple[str, Line]] = {}
+    values = Fields()
     for line in context.block.lines:
         if pair := re.match(r"^(?P<key>\w[\w ]*?) *: +(?P<value>\S+)$", line.text):
             values[pair["key"]] = (pair["value"], line)
         elif not re.match(_STATISTICS, line.text):
             continue
         context.at(line)
-    name = values.get("Interface", ("",))[0].replace("global", "")
-    nonzero = [key for key in _RECEIVED if parse_int(values.get(key, ("0",))[0])]
+    name = values.text("Interface").replace("global", "")
+    nonzero = [key for key in _RECEIVED if parse_int(values.text(key))]
     if nonzero:
         add_querier(context, values[nonzero[-1]][1], (name, "", nonzero[-1][1]), own=False)
-    elif parse_int(values.get("general queries sent", ("0",))[0]):
+    elif parse_int(values.text("general queries sent")):
         add_querier(context, values["general queries sent"][1], (name, "", ""), own=True)
 
 

@@ -8,7 +8,7 @@ separated by dots. The querier line is absent if no querier was ever seen.
 import re
 
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping
-from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float, parse_int
+from ..base.output_format import IGMP_COMMAND, Fields, ParseContext, define_format, parse_float, parse_int
 from ..base.text import Line
 
 _TITLE = r"^(?:Vlan|VLAN) (?P<vlan>\d{1,4}) : +(?P<family>IGMP|MLD) Snooping querier status$"
@@ -64,7 +64,7 @@ def _settings(context: ParseContext) -> None:
 
     Output that looks similar but is not about IGMP is rejected.
     """
-    values: dict[str, tuple[str, Line]] = {}
+    values = Fields()
     for line in context.block.lines:
         if match := _PAIR.match(line.text):
             values[match["key"].lower()] = (match["value"], line)
@@ -75,7 +75,7 @@ def _settings(context: ParseContext) -> None:
         _global(context, values)
     elif "vlan id" in values and "igmp snooping admin mode" in values:
         state, line = values["igmp snooping admin mode"]
-        age = values.get("group membership interval (secs)", ("", line))[0]
+        age = values.text("group membership interval (secs)")
         _add(
             context, line, values["vlan id"][0], on=state.startswith("Enable"), membership_s=parse_float(age)
         )
@@ -85,7 +85,7 @@ def _settings(context: ParseContext) -> None:
         context.understood.clear()
 
 
-def _global(context: ParseContext, values: dict[str, tuple[str, Line]]) -> None:
+def _global(context: ParseContext, values: Fields) -> None:
     vlans, line = values["vlans enabled for igmp snooping"]
     state, first = values.get("admin mode", ("Enable", line))
     _add(context, first, "", on=state.startswith("Enable"))
@@ -99,13 +99,13 @@ def _add(
     context.add(line, Snooping, family=Family.IGMP, on=on, vlan=vlan, membership_s=membership_s)
 
 
-def _own_querier(context: ParseContext, values: dict[str, tuple[str, Line]]) -> None:
+def _own_querier(context: ParseContext, values: Fields) -> None:
     """Record the state of the switch's own querier. This state does not show whether snooping is enabled."""
     if not values.keys() & {"igmp snooping querier mode", "admin mode"}:
         return
     mode, line = values.get("igmp snooping querier mode") or values["admin mode"]
-    address = values.get("querier address", ("", line))[0]
-    interval = values.get("querier query interval") or values.get("query interval (secs)") or ("", line)
+    address = values.text("querier address")
+    interval = values.text("querier query interval", values.text("query interval (secs)"))
     context.add(
         line,
         Snooping,
@@ -113,7 +113,7 @@ def _own_querier(context: ParseContext, values: dict[str, tuple[str, Line]]) -> 
         on=None,
         querier=mode.startswith("Enable"),
         querier_address="" if address == "0.0.0.0" else address,  # noqa: S104  not a bind address
-        query_interval_s=parse_float(interval[0]),
+        query_interval_s=parse_float(interval),
     )
 
 

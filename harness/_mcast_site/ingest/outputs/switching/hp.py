@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from _mcast_site.facts.snooping import Family, Members, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import (
     IGMP_COMMAND,
+    Fields,
     ParseContext,
     define_format,
     parse_duration_s,
@@ -44,7 +45,7 @@ class _Vlan:
     vlan: str
     first: Line
     off: Line | None = None
-    values: dict[str, tuple[str, Line]] = field(default_factory=dict)
+    values: Fields = field(default_factory=Fields)
     own: bool = False
     groups: list[tuple[str, str, Line]] = field(default_factory=list)
     columns: str = ""
@@ -88,9 +89,8 @@ def _port_of(columns: str, row: str) -> str:
     A port in the "Querier Access Port" column does not count as a group member.
     """
     at = columns.find(" Ports")
-    if at < 0 or len(row) <= at + 1:
-        return ""
-    return row[at + 1 :].split(maxsplit=1)[0] if row[at + 1 :].split() else ""
+    words = row[at + 1 :].split()
+    return words[0] if at >= 0 and words else ""
 
 
 def _add_vlan(context: ParseContext, vlan: _Vlan, drops: bool | None) -> None:
@@ -134,11 +134,11 @@ def _add_settings(context: ParseContext, vlan: _Vlan) -> None:
         line,
         Snooping,
         family=Family.IGMP,
-        on=vlan.values.get("IGMP Enabled [No]", ("No", line))[0] == "Yes",
+        on=vlan.values.text("IGMP Enabled [No]", "No") == "Yes",
         vlan=vlan.vlan,
         querier=allowed == "Yes",
-        query_interval_s=parse_float(vlan.values.get("Querier Interval [125]", ("", line))[0]),
-        response_s=parse_float(vlan.values.get("Query Max. Response Time (Seconds) [10]", ("", line))[0]),
+        query_interval_s=parse_float(vlan.values.text("Querier Interval [125]")),
+        response_s=parse_float(vlan.values.text("Query Max. Response Time (Seconds) [10]")),
     )
 
 
@@ -149,18 +149,16 @@ def _add_querier(context: ParseContext, vlan: _Vlan) -> None:
     if address.lower() in {"", "-", "n/a", "none", "0.0.0.0"}:  # noqa: S104  not a bind address
         context.add(line, NoQuerier, family=Family.IGMP, vlan=vlan.vlan)
         return
-    expires = vlan.values.get("Querier Expiration Time", ("", line))[0]
-    since = vlan.values.get("Querier UpTime", ("", line))[0]
     context.add(
         line,
         QuerierSeen,
         family=Family.IGMP,
         address=address.split()[0],
         vlan=vlan.vlan,
-        port=vlan.values.get("Querier Port", ("", line))[0],
+        port=vlan.values.text("Querier Port"),
         own=vlan.own,
-        since_s=parse_duration_s(since),
-        expires_s=parse_duration_s(expires),
+        since_s=parse_duration_s(vlan.values.text("Querier UpTime")),
+        expires_s=parse_duration_s(vlan.values.text("Querier Expiration Time")),
     )
 
 
@@ -170,10 +168,10 @@ _QUERIER = re.compile(r"^Enabled(?: \(IP: (?P<address>[\w.:]+), Expires: (?P<exp
 
 def _comware(context: ParseContext) -> None:
     """Parse Comware's snooping status, which consists of global and per-VLAN sections of key/value lines."""
-    sections: list[tuple[Family, str, Line, dict[str, tuple[str, Line]]]] = []
+    sections: list[tuple[Family, str, Line, Fields]] = []
     for line in context.block.lines:
         if match := _COMWARE.match(line.text):
-            sections.append((Family(match["family"]), match["vlan"] or "", line, {}))
+            sections.append((Family(match["family"]), match["vlan"] or "", line, Fields()))
             context.at(line)
         elif sections and (match := _PAIR.match(line.text)):
             sections[-1][3][match["key"].strip()] = (match["value"], line)
@@ -181,24 +179,22 @@ def _comware(context: ParseContext) -> None:
     for family, vlan, line, values in sections:
         if vlan:
             _comware_vlan(context, family, vlan, values)
-        elif values.get("Global-enable", ("", line))[0].lower() == "disabled":
+        elif values.text("Global-enable").lower() == "disabled":
             context.add(values["Global-enable"][1], Snooping, family=family, on=False)
 
 
-def _comware_vlan(
-    context: ParseContext, family: Family, vlan: str, values: dict[str, tuple[str, Line]]
-) -> None:
+def _comware_vlan(context: ParseContext, family: Family, vlan: str, values: Fields) -> None:
     state = values.get(f"{family.value} snooping")
     if state is None:
         return
 
     def seconds(key: str) -> float | None:
-        return parse_float(values[key][0].rstrip("s")) if key in values else None
+        return parse_float(values.text(key).rstrip("s"))
 
     querier = values.get("Querier", ("", state[1]))
     asks = _QUERIER.match(querier[0])
     drops = values["Drop-unknown"][0].lower() == "enabled" if "Drop-unknown" in values else None
-    source = values.get("General-query source IP", ("", state[1]))[0]
+    source = values.text("General-query source IP")
     context.add(
         state[1],
         Snooping,
@@ -211,7 +207,7 @@ def _comware_vlan(
         response_s=seconds("Max-response-time"),
         drops_unregistered=drops,
         zero_source=source == "0.0.0.0",  # noqa: S104  not a bind address
-        version=parse_int(values["Version"][0]) if "Version" in values else None,
+        version=parse_int(values.text("Version")),
         router_port_s=seconds("Router-aging-time"),
     )
     if asks is not None and asks["address"]:

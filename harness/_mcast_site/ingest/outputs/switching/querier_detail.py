@@ -8,7 +8,15 @@ command reference quoted in public notes.
 import re
 
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping
-from ..base.output_format import ADDRESS, IGMP_COMMAND, ParseContext, define_format, parse_float, parse_int
+from ..base.output_format import (
+    ADDRESS,
+    IGMP_COMMAND,
+    Fields,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+)
 from ..base.text import Line
 
 _FIRST = r"^IP address *: [^\s,]+$"
@@ -23,21 +31,20 @@ _ELECTED = re.compile(
     r"(?:\s+(?:\((?P<own>this switch querier)\)|on port (?P<port>\S+)))?$",
     re.IGNORECASE,
 )
-_Values = dict[str, tuple[str, Line]]
 
 
 def _detail(context: ParseContext) -> None:
     """Parse the key/value lines for the elected querier, the global settings and the per-VLAN settings."""
     vlan_argument = re.search(r"\bvlan (?P<vlan>\d{1,4})\b", context.block.command)
-    first: _Values = {}
-    vlans: dict[str, _Values] = {}
+    first = Fields()
+    vlans: dict[str, Fields] = {}
     elected: dict[str, tuple[Line, re.Match[str]]] = {}
     vlan, values = "", first
     for line in context.block.lines:
         if re.match(_TITLE, line.text):
             begun = _VLAN.match(line.text)
             vlan = begun["vlan"] if begun else ""
-            values = vlans.setdefault(vlan, {})
+            values = vlans.setdefault(vlan, Fields())
         elif match := _ELECTED.match(line.text):
             elected[vlan] = (line, match)
         elif pair := _PAIR.match(line.text):
@@ -52,8 +59,8 @@ def _detail(context: ParseContext) -> None:
             _of_vlan(context, family, vlan, found, elected.get(vlan))
     if "ip address" in first and not elected:
         address, line = first["ip address"]
-        port = first.get("port", ("", line))[0]
-        version = first.get(f"{family.value.lower()} version", ("", line))[0].lstrip("v")
+        port = first.text("port")
+        version = first.text(f"{family.value.lower()} version").lstrip("v")
         if port or version:
             _querier(
                 context,
@@ -65,7 +72,7 @@ def _detail(context: ParseContext) -> None:
         context.understood.clear()  # an address alone could come from any command
 
 
-def _settings(context: ParseContext, family: Family, vlan: str, values: _Values) -> None:
+def _settings(context: ParseContext, family: Family, vlan: str, values: Fields) -> None:
     state, line = values["operational state"]
     context.add(
         line,
@@ -73,10 +80,10 @@ def _settings(context: ParseContext, family: Family, vlan: str, values: _Values)
         family=family,
         on=True,
         vlan=vlan,
-        querier=values.get("admin state", (state, line))[0].startswith("Enabled"),
-        querier_address=_address(values.get("source ip address", ("", line))[0]),
+        querier=values.text("admin state", state).startswith("Enabled"),
+        querier_address=_address(values.text("source ip address")),
         elected=state == "Querier",
-        query_interval_s=parse_float(values.get("query-interval (sec)", ("", line))[0]),
+        query_interval_s=parse_float(values.text("query-interval (sec)")),
     )
 
 
@@ -84,7 +91,7 @@ def _of_vlan(
     context: ParseContext,
     family: Family,
     vlan: str,
-    values: _Values,
+    values: Fields,
     elected: tuple[Line, re.Match[str]] | None,
 ) -> None:
     """Record the elected querier of a VLAN.
@@ -92,7 +99,7 @@ def _of_vlan(
     If the output names no elected querier, record the switch itself, provided that its own querier is active.
     """
     state, line = values["operational state"]
-    version = values.get("operational version", ("", line))[0]
+    version = values.text("operational version")
     if elected is not None:
         line, match = elected
         port = "Switch" if match["own"] or state == "Querier" else match["port"] or ""

@@ -7,7 +7,7 @@ import re
 
 from _mcast_site.facts.host_multicast import GroupReported
 from _mcast_site.facts.snooping import Family, Members, RouterPorts, Snooping
-from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float
+from ..base.output_format import IGMP_COMMAND, Fields, ParseContext, define_format, parse_float
 from ..base.text import Line
 
 _ADDRESS = r"\d{1,3}(?:\.\d{1,3}){3}"
@@ -60,16 +60,16 @@ _SONIC_PAIR = re.compile(r"^(?P<key>[A-Z][\w -]+): (?P<value>\S.*)$")
 
 def _sonic(context: ParseContext) -> None:
     """Parse SONiC's snooping status, which consists of key/value lines for each VLAN."""
-    vlans: list[dict[str, tuple[str, Line]]] = []
+    vlans: list[Fields] = []
     for line in context.block.lines:
         if re.match(_SONIC, line.text):
-            vlans.append({})
+            vlans.append(Fields())
         if vlans and (match := _SONIC_PAIR.match(line.text)):
             vlans[-1][match["key"]] = (match["value"], line)
             context.at(line)
     for values in vlans:
         vlan, first = values["Vlan ID"]
-        querier = values.get("Querier", ("", first))[0]
+        querier = values.text("Querier")
         context.add(
             first,
             Snooping,
@@ -77,7 +77,7 @@ def _sonic(context: ParseContext) -> None:
             on=True,
             vlan=vlan,
             querier=querier == "Enabled" if querier else None,
-            query_interval_s=parse_float(values.get("Query interval", ("", first))[0]),
+            query_interval_s=parse_float(values.text("Query interval")),
         )
         if "Multicast Router ports" in values:
             text, line = values["Multicast Router ports"]
