@@ -215,22 +215,18 @@ def _unchecked(found: Configuration, at: Place) -> Iterator[Gap]:
         yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=at)
 
 
-def facts(found: Configuration) -> Iterator[Fact]:
-    """Return the facts that the diagnosis needs from a parsed configuration.
-
-    For a switch, the facts are the snooping and querier settings of each VLAN, and the VLANs missing from
-    trunks. For a host, they are the addresses, bridges, MTUs and tunnels. For a cluster, they are the
-    transport settings.
-    """
-    return _with_port_facts(_device_facts(found))
-
-
 def _with_port_facts(parsed: Iterable[Fact]) -> Iterator[Fact]:
     for fact in parsed:
         yield from port_facts(fact) if isinstance(fact, PortTable) else (fact,)
 
 
 def _device_facts(found: Configuration) -> Iterator[Fact]:
+    """Yield the facts that the diagnosis needs from a parsed configuration.
+
+    For a switch, the facts are the snooping and querier settings of each VLAN, and the VLANs missing from
+    trunks. For a host, they are the addresses, bridges, MTUs and tunnels. For a cluster, they are the
+    transport settings.
+    """
     if not found.platform.profile:
         yield from host_facts(found)
         yield from cluster_facts(found)

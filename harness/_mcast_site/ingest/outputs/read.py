@@ -297,10 +297,14 @@ def _contexts(part: _Part, block: Block) -> Iterable[tuple[str, ParseContext]]:
         return [(context.name or part.shape.name, context) for context in part.shape.read(block)]
     if not part.is_json:
         return []
+    try:
+        data = json.loads("\n".join(line.text for line in block.lines))
+    except ValueError, RecursionError:
+        return []
     context = ParseContext(block=block)
-    if linux.read_json(context):
+    if linux.read_json(context, data):
         return [("JSON of bridge or ip", context)]
-    daemons.read_json(context)
+    daemons.read_json(context, data)
     return [("JSON of mctl or FRRouting", context)]
 
 

@@ -235,7 +235,7 @@ def _to_restore_syntax(source: list[Line], header: str) -> tuple[list[str], list
     blank_lines = [""] * len(source)
     lines = [header, *blank_lines, "COMMIT"]
     declarations = []
-    converted_rules, _ = convert_listing(source, command="")
+    converted_rules = convert_listing(source)
     for rule in converted_rules:
         if rule.text.startswith("-N "):
             chain = rule.text.removeprefix("-N ")

@@ -10,7 +10,7 @@ from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.patterns import ProbeFigures
 from _mcast_site.facts.ports import PortTable
 from _mcast_site.facts.snooping import Family, Snooping
-from _mcast_site.ingest.configs.facts import facts
+from _mcast_site.ingest.configs.facts import _device_facts, _with_port_facts
 from _mcast_site.ingest.configs.read import read as read_configuration
 from _mcast_site.ingest.outputs.read import read
 
@@ -110,6 +110,6 @@ def test_read_finds_the_facts_of_every_configuration_that_import_parses(path):
     found = {fact.describe().partition(", local querier")[0] for fact in read(text).facts}
     assert {
         fact.describe().partition(", local querier")[0]
-        for fact in facts(read_configuration(text))
+        for fact in _with_port_facts(_device_facts(read_configuration(text)))
         if not isinstance(fact, PortTable)
     } <= found

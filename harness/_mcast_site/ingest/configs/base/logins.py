@@ -60,13 +60,13 @@ PREDEFINED_CLASSES = FULL_RIGHTS | {"class operator", "class read-only", "class 
 
 def account_rights(clause: Clause) -> tuple[str, str] | None:
     """Return the account and the privilege level, role or login class that a statement assigns to it."""
-    match = _RIGHTS.match(" ".join((*clause.context, clause.text)))
+    match = _RIGHTS.match(str(clause))
     return None if match is None else (match["name"], f"{match['kind']} {match['value']}")
 
 
 def defined_class(clause: Clause) -> str:
     """Return the Junos login class that a statement defines, in the form of ``account_rights``, or ""."""
-    match = _CLASS.match(" ".join((*clause.context, clause.text)))
+    match = _CLASS.match(str(clause))
     return "" if match is None else f"class {match[1]}"
 
 

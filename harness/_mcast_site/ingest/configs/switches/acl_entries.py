@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network
 from itertools import product
+from math import prod
 
 from _mcast_site.model.access_lists import matches_everything
 from _mcast_site.model.devices import AclEntry
@@ -268,9 +269,7 @@ def _combine(fields: dict[str, list[str]]) -> list[AclEntry]:
 
     ``fields`` maps each field, such as the source address, to a list of the values that the field may match.
     """
-    count = 1
-    for values in fields.values():
-        count *= len(values)
+    count = prod(map(len, fields.values()))
     if count > _MAX_ENTRIES:
         raise ValueError(count)
     combinations = (dict(zip(fields, values, strict=True)) for values in product(*fields.values()))

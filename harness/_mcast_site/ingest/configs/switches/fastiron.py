@@ -28,7 +28,7 @@ from ..base.platform import FRAME_HEADER, Platform
 from ..syntax.clauses import Statement, about
 from ..syntax.sections import Grammar, read_each, read_heading, sections
 from . import interfaces
-from .addresses import has_options, interface_vlan
+from .addresses import has_options, interface_vlan, parse_address
 
 _GRAMMAR = Grammar(
     heads=re.compile(
@@ -283,7 +283,7 @@ def _of_port(device: Device, port: Port, child: Statement, coverage: LineCoverag
 
 def _address(device: Device, statement: Statement, coverage: LineCoverage) -> None:
     """Parse the single management address of a switch that does not route."""
-    address = "none" if statement.is_no else interfaces.address(statement.words[2:])
+    address = "none" if statement.is_no else parse_address(statement.words[2:])
     device.routed["management"] = RoutedInterface(name="management", address=address)
     coverage.mark_used(statement.line)
     if address == "masked" or has_options(statement.words[2:]):

@@ -22,7 +22,7 @@ from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage
 from ..base.ports import format_port_list
 from ..syntax.clauses import Statement, about
-from .addresses import parse_address, parse_address_command
+from .addresses import parse_address_command
 
 _ADDRESS = re.compile(r"[\da-f:]{0,40}:[\da-f:.]{0,40}|\d{1,3}(?:\.\d{1,3}){3}", re.IGNORECASE)
 _ALLOW_ALL = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
@@ -50,11 +50,6 @@ def is_group(text: str) -> bool:
 def is_address(text: str) -> bool:
     """Return whether the text looks like an IPv4 or IPv6 address."""
     return _ADDRESS.fullmatch(text) is not None
-
-
-def address(words: Iterable[str]) -> str:
-    """Convert an address with a prefix length or netmask to the form ``10.0.0.1/24``."""
-    return parse_address(tuple(words))
 
 
 def parse_integer(rest: Sequence[str]) -> int | None:

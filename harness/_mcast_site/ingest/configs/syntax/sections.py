@@ -149,17 +149,6 @@ def read_heading(coverage: LineCoverage, device: Device, pattern: re.Pattern[str
                 coverage.mark_used(line)
 
 
-def ignore(device: Device, one: Statement, coverage: LineCoverage) -> None:
-    """Mark a statement and its children as having no influence.
-
-    This handler is for blocks in which familiar keywords have a different meaning.
-    """
-    del device
-    coverage.mark_irrelevant(one.line)
-    for child in one.children:
-        ignore(Device(platform=""), child, coverage)
-
-
 def sections(coverage: LineCoverage, grammar: Grammar) -> tuple[Statement, ...]:
     """Parse a switch configuration and return its top-level statements with their nested statements."""
     rows = tuple(_rows(coverage, grammar))

@@ -66,16 +66,10 @@ def without_padding(text: str) -> str:
     return " ".join(text.split(maxsplit=3)) if text.startswith(("#", ":", "[", "-")) else text
 
 
-def convert_listing(lines: Sequence[Line], command: str) -> tuple[list[RuleLine], bool]:
-    """Convert ``iptables -L`` output to rules in ``iptables -S`` syntax.
-
-    Also return whether the listing may be hiding a relevant interface condition.
-    """
+def convert_listing(lines: Sequence[Line]) -> list[RuleLine]:
+    """Convert ``iptables -L`` output to rules in ``iptables -S`` syntax."""
     written: list[RuleLine] = []
-    table = re.search(r"(?:-t|--table) ?(\w+)", command)
-    if table and lines:
-        written.append(RuleLine(text=f"*{table[1]}", line=lines[0]))
-    chain, counts, hides = "", 0, False
+    chain, counts = "", 0
     for line in lines:
         if begun := _CHAIN.match(line.text):
             chain, policy = begun["name"], begun["policy"]
@@ -85,9 +79,8 @@ def convert_listing(lines: Sequence[Line], command: str) -> tuple[list[RuleLine]
             written.append(RuleLine(text="#", line=line))
         elif chain and (rule := _RULE.match(_strip_counters(line.text, counts))):
             text = _rule(rule, shows_interfaces=counts > 1)
-            hides |= HIDDEN_INTERFACE in text
             written.append(RuleLine(text=f"-A {chain} {text}".rstrip(), line=line))
-    return written, hides
+    return written
 
 
 def _strip_counters(text: str, counts: int) -> str:

@@ -74,7 +74,7 @@ def parse_listings(lines: Sequence[Line], command: str, source: str) -> Iterator
         yield Listing(tool="nft", rules=tuple(rules), source=source)
         return
     if lines[0].text.startswith("Chain"):
-        written = convert_listing(lines, "")[0]
+        written = convert_listing(lines)
     else:
         unpadded = (RuleLine(text=without_padding(line.text), line=line) for line in lines)
         written = [rule for rule in unpadded if _SAVED.match(rule.text)]

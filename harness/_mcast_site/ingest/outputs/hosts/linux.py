@@ -4,7 +4,6 @@ The formats follow iproute2 6.1 with Linux 6.18. The only log message parsed is 
 table.
 """
 
-import json
 import re
 from collections.abc import Iterable, Sequence
 
@@ -68,15 +67,11 @@ def _log(context: ParseContext) -> None:
             )
 
 
-def read_json(context: ParseContext) -> bool:
+def read_json(context: ParseContext, data: object) -> bool:
     """Parse the JSON output of ``bridge``, ``ip`` or ``tc``, or the node description of ``mcast collect``.
 
     Return False if the input is anything else.
     """
-    try:
-        data = json.loads("\n".join(line.text for line in context.block.lines))
-    except ValueError, RecursionError:
-        return False
     if isinstance(data, dict) and {"host", "processes", "boot_id"} <= data.keys():
         system.read_identity(context, data)
     elif not _json_entries(context, records(data)) and not (

@@ -4,7 +4,6 @@ The formats follow the mctl samples in the tests of Infix, and FRRouting's sourc
 pim6_mld.c).
 """
 
-import json
 import re
 from typing import TypeGuard
 
@@ -14,15 +13,11 @@ from ..base.records import Record, records
 from ..base.text import Line
 
 
-def read_json(context: ParseContext) -> None:
+def read_json(context: ParseContext, data: object) -> None:
     """Parse the JSON output of mctl or FRRouting.
 
     An object without queriers or groups comes from another program and is ignored.
     """
-    try:
-        data = json.loads("\n".join(line.text for line in context.block.lines))
-    except ValueError, RecursionError:
-        return
     if not isinstance(data, dict):
         return
     if "multicast-queriers" in data:
