@@ -18,7 +18,6 @@ from ..model.cabling import Cabling, Candidate, most_certain
 from ..model.cards.placement import CardPorts, HostRequest, SubnetPlaces, place_cards
 from ..model.descriptions import SPARE, Certainty
 from ..model.devices import Port
-from ..model.hosts import HostInterface
 from ..model.names import match_device_name
 from ..model.neighbours import DiscoveredNeighbour, discover_links
 from ..model.port_index import member_vlans, untagged_vlan
@@ -184,7 +183,7 @@ class ClusterPorts:
             port for port in self._candidates(host.name) if any(port in each.possible for each in placements)
         ]
         is_named = any(each.is_named for each in placements)
-        has_carrier = any(card.is_working for card in _cards(path))
+        has_carrier = any(card.is_working for card in path.cards)
         ends = self._ends(candidates)
         if not is_named:
             ends = tuple(end for end in ends if self.is_up(*end) == has_carrier) or ends
@@ -203,7 +202,7 @@ class ClusterPorts:
         host = path.host
         uplink = PortRequest(
             name=path.link,
-            cards=tuple(interface.name for interface in _cards(path)),
+            cards=tuple(interface.name for interface in path.cards),
             names=frozenset([str(path.address or ""), *(interface.name for interface in path.stack)]),
             other_names=frozenset(host.interfaces),
         )
@@ -243,8 +242,9 @@ class ClusterPorts:
             (switch, port.name) for switch, port in entry.ends if any(may_carry(port, v) for v in possible)
         }
         candidates = [candidate for candidate in self._candidates(entry.node) if candidate.group in inside]
+        cards = entry.path.cards if entry.path else []
         # Unless the VLAN is known, a port labelled for other traffic may be the only port in that VLAN.
-        links = max(len(_cards(entry.path)), 1) if len(possible - {""}) == 1 else len(candidates)
+        links = max(len(cards), 1) if len(possible - {""}) == 1 else len(candidates)
         ends = self._ends(most_certain(candidates, links))
         return replace(entry, ends=ends, is_exact=bool(vlan) and len(ends) == 1)
 
@@ -295,15 +295,6 @@ class ClusterPorts:
         """Return whether a VLAN's hosts are partitioned by links that are down or do not carry the VLAN."""
         wanted = self.with_hosts(vlan)
         return bool(wanted) and not wanted <= self.reachable(min(wanted), vlan)
-
-
-def _cards(path: ClusterPath | None) -> list[HostInterface]:
-    """Return the network cards of a path, or nothing if the path is unknown."""
-    if path is None:
-        return []
-    return [
-        interface for interface in path.stack if not path.host.lower(interface) and interface.kind != "tun"
-    ]
 
 
 def _node_names(case: FactIndex) -> list[str]:

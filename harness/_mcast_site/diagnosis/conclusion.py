@@ -14,7 +14,7 @@ from ..facts.observation import Fact
 from ..facts.patterns import LossShape, ProbeFigures
 from ..facts.probes import NothingHeard, PeerSilent
 from .cause_types import Cause
-from .diagnose import certainty, diagnose, first_finding
+from .diagnose import diagnose, first_finding
 from .fact_index import FactIndex, ProbePair
 from .topics.multicast.delivery_findings import describe_slow_multicast
 
@@ -105,7 +105,7 @@ def _describe_cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
     best = fitting[0]
     ties = [cause.title for cause in fitting[1:] if cause.score == best.score]
     titles = "; or ".join([best.title, *ties[:1]])
-    return f"{certainty(best).capitalize()} cause: {titles}. To confirm it, run `{best.kind.command}`"
+    return f"{best.certainty.capitalize()} cause: {titles}. To confirm it, run `{best.kind.command}`"
 
 
 def _no_response_line(fact: PeerSilent | NothingHeard, causes: tuple[Cause, ...]) -> str:

@@ -105,7 +105,7 @@ def _checked_findings(
     for rule in definition.rules:
         kept = []
         for finding in _findings(rule, case):
-            objection = find_objection(case, rule.cause, finding) if rule.weight > 0 else None
+            objection = find_objection(case, definition.kind.key, finding) if rule.weight > 0 else None
             if objection is not None and objection.is_conclusive:
                 continue
             kept.append(finding)
@@ -171,11 +171,6 @@ def _located(cause: Cause, matched: Sequence[tuple[DiagnosisRule, Sequence[RuleF
         undo=findings[0].undo,
         host_commands=tuple((host, finding.commands, finding.undo) for host, finding in by_host.items()),
     )
-
-
-def certainty(cause: Cause) -> str:
-    """Return how certain a cause is: "probable" or "possible"."""
-    return "probable" if cause.score >= Weight.SUGGESTS and not cause.doubtful else "possible"
 
 
 def verdict(

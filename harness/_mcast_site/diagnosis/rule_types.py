@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import IntEnum
 
 from .cause_types import KnownCause
@@ -44,7 +44,6 @@ class DiagnosisRule:
     the same finding, so it raises the rank of the cause but cannot make the cause probable.
     """
 
-    cause: str
     weight: Weight
     find: Find
     reason: str
@@ -60,10 +59,10 @@ class CauseDefinition:
 
 
 def rule(weight: Weight, find: Find, reason: str, *, is_ambiguous: bool = False) -> DiagnosisRule:
-    """Return a rule to pass to ``define``, which fills in the cause."""
-    return DiagnosisRule(cause="", weight=weight, find=find, reason=reason, is_ambiguous=is_ambiguous)
+    """Return a rule to pass to ``define``."""
+    return DiagnosisRule(weight=weight, find=find, reason=reason, is_ambiguous=is_ambiguous)
 
 
 def define(kind: KnownCause, *rules: DiagnosisRule) -> CauseDefinition:
     """Define a cause and its rules. A report lists the evidence in the order of the rules."""
-    return CauseDefinition(kind, tuple(replace(entry, cause=kind.key) for entry in rules))
+    return CauseDefinition(kind, rules)

@@ -6,6 +6,8 @@ The tracker is used both while a probe runs and when its output is parsed. Memor
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 MAX_RUNS = 1000
 """The maximum number of ranges of consecutive sequence numbers that are stored.
 
@@ -58,8 +60,7 @@ class SequenceTracker:
 
         Each range is a (first, last) pair.
         """
-        pairs = zip(self._runs, self._runs[1:], strict=False)
-        return tuple((before[1] + 1, after[0] - 1) for before, after in pairs)
+        return tuple((before[1] + 1, after[0] - 1) for before, after in pairwise(self._runs))
 
     def _append(self, sequence: int) -> None:
         if len(self._runs) < MAX_RUNS:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
+from _mcast.text import count
 from .observation import Fact
 
 
@@ -134,10 +135,7 @@ class ClusterSeen(Fact):
 
     def describe(self) -> str:
         """Return the members and the votes."""
-        count = (
-            f"{self.count} node{'' if self.count == 1 else 's'}" if self.count is not None else "the cluster"
-        )
-        parts = [f"{count} in the cluster" if self.count is not None else count]
+        parts = ["the cluster" if self.count is None else f"{count(self.count, 'node')} in the cluster"]
         parts[0] += f" ({', '.join(self.members)})" if self.members else ""
         parts += [f"missing: {', '.join(self.missing)}"] if self.missing else []
         if self.expected is not None:

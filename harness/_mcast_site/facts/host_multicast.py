@@ -10,6 +10,13 @@ from _mcast.text import count
 from ..model.flows import Flow
 from .observation import Fact
 
+STRICT_RP_FILTER = 1
+"""The ``rp_filter`` value that selects strict reverse path filtering.
+
+Strict mode drops a packet if the route back to its source uses a different interface. Loose mode (2) accepts
+a route through any interface.
+"""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class InterfaceMtu(Fact):

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import ClassVar
 
+from _mcast.text import count
 from ..model.hosts import HostInterface
 from .observation import Fact
 
@@ -22,7 +23,7 @@ _ROUTES = "routes and neighbour entries"
 
 
 def _listed(pairs: tuple[tuple[str, int], ...]) -> str:
-    return ", ".join(f"{name} {count}" for name, count in pairs)
+    return ", ".join(f"{name} {number}" for name, number in pairs)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,8 +116,8 @@ class InterfaceCounters(Fact):
     def damaged(self) -> int:
         """The number of corrupted frames received. Totals can include overruns, which are subtracted."""
         counts = {kind: [0] for kind in ErrorKind}
-        for name, count in self.errors:
-            counts[self.error_kind(name)].append(count)
+        for name, number in self.errors:
+            counts[self.error_kind(name)].append(number)
         return max(
             *counts[ErrorKind.CORRUPTION], max(counts[ErrorKind.RECEIVE]) - sum(counts[ErrorKind.OVERRUN])
         )
@@ -270,7 +271,7 @@ class RouteTable(Fact):
 
     def describe(self) -> str:
         """Describe the routing table by its number of routes."""
-        return f"{len(self.routes)} route{'' if len(self.routes) == 1 else 's'}"
+        return count(len(self.routes), "route")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -409,6 +410,7 @@ class GroupUnroutable(Fact):
     """A program could not join a group or send to it, because the kernel found no interface for the group."""
 
     subject: ClassVar[str] = "failed joins"
+    is_always_abnormal: ClassVar[bool] = True
 
     operation: str
     error: str
@@ -416,11 +418,6 @@ class GroupUnroutable(Fact):
     def describe(self) -> str:
         """Describe the failed operation and its error."""
         return f"a program could not {self.operation}: {self.error}"
-
-    @property
-    def is_abnormal(self) -> bool:
-        """Always True, because a failed join or send needs an explanation."""
-        return True
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
+from _mcast.text import count
 from .cluster import Totem, TotemLogged
 from .event_kinds import EventKind, LineOrder
 from .observation import Fact
@@ -91,8 +92,8 @@ class NodeLog(Fact):
 
     def describe(self) -> str:
         """Describe the log by its number of events."""
-        count = sum(event.count for event in self.events) + self.omitted
-        return f"{count} event{'' if count == 1 else 's'} for the timeline"
+        total = sum(event.count for event in self.events) + self.omitted
+        return f"{count(total, 'event')} for the timeline"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -100,6 +101,7 @@ class SuspendedCorosync(Fact):
     """A corosync process that exists but cannot run. ``how`` is one of the constants of this class."""
 
     subject: ClassVar[str] = "whether corosync is running"
+    is_always_abnormal: ClassVar[bool] = True
     SIGNALLED: ClassVar[str] = "stopped by a signal"
     TRACED: ClassVar[str] = "stopped by a debugger"
     FROZEN: ClassVar[str] = "in a frozen cgroup"
@@ -110,11 +112,6 @@ class SuspendedCorosync(Fact):
         """Describe how the process is suspended."""
         return f"the corosync process is {self.how}"
 
-    @property
-    def is_abnormal(self) -> bool:
-        """Always True, because a suspended process cannot forward the token."""
-        return True
-
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class VrrpMasters(Fact):
@@ -124,6 +121,7 @@ class VrrpMasters(Fact):
     """
 
     subject: ClassVar[str] = "VRRP masters"
+    is_always_abnormal: ClassVar[bool] = True
 
     vrid: int
     senders: tuple[tuple[str, int], ...]
@@ -133,11 +131,6 @@ class VrrpMasters(Fact):
         """Describe the competing masters and their virtual router."""
         routers = " and ".join(f"{address} with priority {priority}" for address, priority in self.senders)
         return f"{routers} keep advertising themselves as the master of virtual router {self.vrid}"
-
-    @property
-    def is_abnormal(self) -> bool:
-        """Always True, because a virtual router must have only one master."""
-        return True
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -327,8 +320,8 @@ def _describe_membership(event: LogEvent) -> str:
     if event.joined:
         changes.append("rejoined" if event.joined == event.left else f"{name_nodes(event.joined)} joined")
     text = " and ".join(changes) or "a new membership was formed"
-    count = len(event.members or ())
-    return text + (f"; the membership has {count} node{'' if count == 1 else 's'}" if count else "")
+    size = len(event.members or ())
+    return text + (f"; the membership has {count(size, 'node')}" if size else "")
 
 
 def classify_event(event: LogEvent) -> str:

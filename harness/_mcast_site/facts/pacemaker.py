@@ -57,6 +57,7 @@ class PacemakerProblem(Fact):
     """
 
     subject: ClassVar[str] = "Pacemaker's controller and resources"
+    is_always_abnormal: ClassVar[bool] = True
 
     state: PacemakerState
     resource: str = ""
@@ -73,11 +74,6 @@ class PacemakerProblem(Fact):
     def describe(self) -> str:
         """Describe the state as a clause."""
         return _CLAUSES[self.state].format(self.resource)
-
-    @property
-    def is_abnormal(self) -> bool:
-        """Whether this fact indicates a fault. Always True, because normal states produce no fact."""
-        return True
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -183,16 +183,9 @@ def _classify_gaps(figures: ProbeFigures, last: int, gaps: tuple[tuple[int, int]
         return LossPattern(shape=LossShape.STOPPED, turned=last, turned_s=_seconds(figures, last))
     if before >= MIN_OUTAGE_REPLIES and before >= 0.8 * lost:
         return _late_start(figures, figures.skipped + before + 1)
-    longest = max((end - start + 1 for start, end in gaps), default=0)
-    if (
-        longest >= MIN_OUTAGE_REPLIES
-        and sum(1 for start, end in gaps if end - start + 1 >= MIN_OUTAGE_REPLIES)
-        + (after >= MIN_OUTAGE_REPLIES)
-        >= 1
-    ):
-        in_blocks = sum(end - start + 1 for start, end in gaps if end - start + 1 >= MIN_OUTAGE_REPLIES)
-        if in_blocks + after + before >= 0.8 * lost:
-            return LossPattern(shape=LossShape.ON_AND_OFF)
+    outages = [end - start + 1 for start, end in gaps if end - start + 1 >= MIN_OUTAGE_REPLIES]
+    if outages and sum(outages) + after + before >= 0.8 * lost:
+        return LossPattern(shape=LossShape.ON_AND_OFF)
     return LossPattern(shape=LossShape.SCATTERED)
 
 

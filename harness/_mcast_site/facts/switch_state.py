@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
+from _mcast.text import count
 from .disable_reasons import DISABLE_REASONS
 from .observation import Fact
 
@@ -96,7 +97,7 @@ class SwitchLog(Fact):
 
     def describe(self) -> str:
         """Describe the log by its number of events."""
-        return f"{len(self.events)} event{'' if len(self.events) == 1 else 's'} in the switch's log"
+        return f"{count(len(self.events), 'event')} in the switch's log"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from _mcast.text import join_names
+from .names import MAX_NAMES
 
-_MAX_NAMES = 4
 _MINUTES_FROM_S = 120
 _HOURS_FROM_S = 7200
 _DAYS_FROM_S = 172800
@@ -18,8 +18,8 @@ def name_node(node: str) -> str:
 def name_nodes(nodes: tuple[str, ...] | list[str]) -> str:
     """Join the names of nodes for use in a sentence, abbreviating a long list."""
     names = [name_node(node) or "this node" for node in dict.fromkeys(nodes)]
-    if len(names) > _MAX_NAMES:
-        names[_MAX_NAMES - 1 :] = [f"{len(names) - _MAX_NAMES + 1} more nodes"]
+    if len(names) > MAX_NAMES:
+        names[MAX_NAMES - 1 :] = [f"{len(names) - MAX_NAMES + 1} more nodes"]
     return join_names(names)
 
 

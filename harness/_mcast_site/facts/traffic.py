@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from _mcast.text import count
 from .observation import Fact, Place
 from .snooping import Family
 
@@ -50,9 +51,7 @@ class ClusterLayout(Fact):
     def describe(self) -> str:
         """Describe the number of nodes and links, and the quorum server."""
         parts = [
-            f"{len(items)} {noun}{'' if len(items) == 1 else 's'}"
-            for noun, items in (("node", self.nodes), ("link", self.links))
-            if items
+            count(len(items), noun) for noun, items in (("node", self.nodes), ("link", self.links)) if items
         ]
         parts += [f"quorum server {self.qnetd_host}"] if self.qnetd_host else []
         return f"corosync: {', '.join(parts)}"

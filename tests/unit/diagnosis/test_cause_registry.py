@@ -19,7 +19,7 @@ def test_every_defined_cause_is_listed_once():
 
 
 def test_a_prediction_supports_only_its_own_cause():
-    rules = [rule for definition in DEFINITIONS for rule in definition.rules]
-    predictions = [rule for rule in rules if isinstance(rule.find, PredictedFailures)]
+    checks = [(definition.kind.key, rule.find) for definition in DEFINITIONS for rule in definition.rules]
+    predictions = [(key, find) for key, find in checks if isinstance(find, PredictedFailures)]
     assert predictions
-    assert [rule for rule in predictions if rule.find.cause != rule.cause] == []
+    assert [key for key, find in predictions if find.cause != key] == []

@@ -363,10 +363,10 @@ def test_ipv6_probes_use_mld_querier_evidence():
 
 
 def test_every_rule_has_a_cause_and_every_cause_has_a_rule():
-    rules = [rule for definition in DEFINITIONS for rule in definition.rules]
-    assert {rule.cause for rule in rules} == set(CAUSES_BY_KEY)
-    assert {rule.cause for rule in rules if rule.weight > 0} == {kind.key for kind in KNOWN_CAUSES}
-    assert all(rule.reason for rule in rules)
+    rules = [(definition.kind.key, rule) for definition in DEFINITIONS for rule in definition.rules]
+    assert {key for key, _ in rules} == set(CAUSES_BY_KEY)
+    assert {key for key, rule in rules if rule.weight > 0} == {kind.key for kind in KNOWN_CAUSES}
+    assert all(rule.reason for _, rule in rules)
 
 
 def test_every_catalogue_entry_is_a_shipped_file():

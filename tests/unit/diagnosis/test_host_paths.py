@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast_site.diagnosis.diagnose import certainty, diagnose
+from _mcast_site.diagnosis.diagnose import diagnose
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.review.summary import review
 from _mcast_site.facts import hosts as h
@@ -273,7 +273,7 @@ HARMLESS = {
 def test_a_fault_is_the_only_probable_cause_and_is_located(name):
     key, interface, command, *changes = FAULTS[name]
     causes, _ = diagnosed(*changes)
-    assert [cause.key for cause in causes if certainty(cause) == "probable"] == [key]
+    assert [cause.key for cause in causes if cause.certainty == "probable"] == [key]
     assert (causes[0].key, causes[0].sites[0].host, causes[0].sites[0].interface) == (key, "n2", interface)
     assert "; ".join(causes[0].commands) == command
     assert bool(causes[0].undo) == bool(command)
@@ -364,7 +364,7 @@ def test_interface_names_are_quoted_in_commands():
 
 
 def probable(causes):
-    return [cause.key for cause in causes if certainty(cause) == "probable"]
+    return [cause.key for cause in causes if cause.certainty == "probable"]
 
 
 def test_daemon_returning_try_again_is_running_but_unverified():

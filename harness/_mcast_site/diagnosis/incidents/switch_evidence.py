@@ -152,7 +152,7 @@ def _nics(path: ClusterPath | None, label: str) -> tuple[str, ...]:
     """Return the NICs of a path. If the label of a port names some of them, return only those."""
     if path is None:
         return ()
-    nics = [link.name for link in path.stack if not path.host.lower(link) and link.kind != "tun"]
+    nics = [card.name for card in path.cards]
     named = [nic for nic in nics if mentions(label, nic)]
     return tuple(named or nics)
 

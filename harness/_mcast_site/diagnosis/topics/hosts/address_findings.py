@@ -13,6 +13,7 @@ from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import Graded, by_health, shell
 from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.facts.cluster import ClusterLink, Totem
+from _mcast_site.facts.host_multicast import STRICT_RP_FILTER
 from _mcast_site.facts.hosts import (
     ConfiguredInterface,
     CorosyncSettings,
@@ -37,7 +38,6 @@ from .host_paths import (
 from .host_state import NO_ROUTE, HostFacts, Prefix, host_states
 from .identities import find_mac_owner
 
-_STRICT = 1
 _MULTICAST = ip_network("224.0.0.0/4")
 
 
@@ -258,7 +258,11 @@ def _is_filtered(path: ClusterPath, route: Route) -> bool:
     if route.kind != "unicast" or path.prefix is None or path.prefix.version != 4:
         return False
     setting = path.host.setting("rp_filter", path.stack[0].name)
-    return setting is not None and setting.value == _STRICT and path.stack[0].name not in route.interfaces
+    return (
+        setting is not None
+        and setting.value == STRICT_RP_FILTER
+        and path.stack[0].name not in route.interfaces
+    )
 
 
 def find_bad_routes(case: FactIndex) -> Iterator[Graded]:

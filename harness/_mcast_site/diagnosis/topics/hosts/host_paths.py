@@ -73,6 +73,11 @@ class ClusterPath:
             ConnectionHealth.UNKNOWN,
         )
 
+    @property
+    def cards(self) -> list[Interface]:
+        """The network cards at the bottom of the stack."""
+        return [layer for layer in self.stack if not self.host.lower(layer) and layer.kind != "tun"]
+
     def site(self, interface: str = "", vlan: str = "") -> FaultSite:
         """Return the location of a fault on this path."""
         name = interface or (self.stack[0].name if self.stack else "")

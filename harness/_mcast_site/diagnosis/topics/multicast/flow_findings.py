@@ -15,7 +15,7 @@ from _mcast_site.diagnosis.graded_findings import Check, Graded, shell
 from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.facts.canonical import parse_ip_address
 from _mcast_site.facts.flows import MembershipList, MulticastRoute
-from _mcast_site.facts.host_multicast import GroupJoined, HostAddress
+from _mcast_site.facts.host_multicast import STRICT_RP_FILTER, GroupJoined, HostAddress
 from _mcast_site.facts.hosts import RouteLookup, UdpSocket
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.observation import Fact
@@ -24,7 +24,6 @@ from ..firewall.host_firewall import host_firewalls
 from ..hosts.endpoints import Endpoint, flow_endpoints
 
 _ALL_HOSTS = {4: "224.0.0.1", 6: "ff02::1"}
-_STRICT = 1
 _Fix = tuple[str, str]
 """A command and the command that reverts it."""
 
@@ -122,7 +121,7 @@ def find_reverse_path_failure(_: FactIndex, end: Endpoint) -> Iterator[Graded]:
     setting = end.host.setting("rp_filter", name)
     # Loose mode accepts any route, but drops a packet whose source is unreachable.
     is_accepted = setting is not None and (
-        not setting.value or (setting.value != _STRICT and (through or not fact))
+        not setting.value or (setting.value != STRICT_RP_FILTER and (through or not fact))
     )
     if name in through or is_accepted or not source:
         return

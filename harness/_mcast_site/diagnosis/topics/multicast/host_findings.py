@@ -9,10 +9,12 @@ from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.traffic import UNICAST_TRANSPORTS
 from _mcast_site.facts.canonical import is_loopback
 from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
 from _mcast_site.facts.host_filters import Filtered, HostFilter
 from _mcast_site.facts.host_multicast import (
+    STRICT_RP_FILTER,
     GroupArrived,
     GroupJoined,
     HostAddress,
@@ -26,6 +28,7 @@ from _mcast_site.facts.names import join_names
 from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.patterns import ProbeFigures
 from _mcast_site.facts.probes import NothingHeard, Pinged
+from _mcast_site.model.devices import STANDARD_MTU
 from ..firewall.firewall_advice import with_advice
 from ..firewall.firewalls import drops_cluster_traffic, host_filters, is_superseded
 from ..firewall.flows import cluster_interfaces
@@ -33,14 +36,6 @@ from ..hosts.host_paths import has_known_path
 from .probe_findings import find_total_loss
 from .switch_findings import find_active_queriers, find_local_querier_enabled, find_snooping_disabled
 
-_STRICT = 1
-"""The ``rp_filter`` value that selects strict reverse path filtering.
-
-Strict mode drops a packet if the route back to its source uses a different interface. Loose mode (2) accepts
-a route through any interface.
-"""
-_DEFAULT_MTU = 1500
-_UNICAST_TRANSPORTS = frozenset({"udpu", "knet"})
 _OMPING_GROUP = "232.43.211.234"
 """The default multicast group of omping."""
 
@@ -120,7 +115,7 @@ def find_strict_rp_filter(case: FactIndex) -> RuleFinding | None:
         setting
         for setting in case.all(KernelSetting)
         if setting.name == "rp_filter"
-        and setting.value == _STRICT
+        and setting.value == STRICT_RP_FILTER
         and not has_known_path(case, setting.where)
     ]
     return make_finding(
@@ -208,7 +203,7 @@ def find_corosync_on_loopback(case: FactIndex) -> RuleFinding | None:
 
 def find_unicast_transport(case: FactIndex) -> RuleFinding | None:
     """Detect that the cluster uses a transport that needs no multicast."""
-    settings = [config for config in case.all(TotemSettings) if config.transport in _UNICAST_TRANSPORTS]
+    settings = [config for config in case.all(TotemSettings) if config.transport in UNICAST_TRANSPORTS]
     return make_finding(
         f"corosync's transport is {join_names(config.transport for config in settings)}", settings
     )
@@ -244,7 +239,7 @@ def find_large_ping_loss(case: FactIndex) -> RuleFinding | None:
         ping
         for ping in case.all(Pinged)
         if ping.sent and not ping.received and min(delivered, default=ping.size) < ping.size
-        if ping.size <= max(mtus, default=_DEFAULT_MTU)
+        if ping.size <= max(mtus, default=STANDARD_MTU)
     ]
     sizes = join_names(f"{ping.size} bytes" for ping in lost)
     peers = join_names(ping.peer for ping in lost)
@@ -257,9 +252,9 @@ def find_jumbo_netmtu(case: FactIndex) -> RuleFinding | None:
     The check applies only if no interface is known to support jumbo frames.
     """
     large = [
-        config for config in case.all(TotemSettings) if config.mtu is not None and config.mtu > _DEFAULT_MTU
+        config for config in case.all(TotemSettings) if config.mtu is not None and config.mtu > STANDARD_MTU
     ]
-    wide = any(port.mtu > _DEFAULT_MTU and port.interface != "lo" for port in case.all(InterfaceMtu))
+    wide = any(port.mtu > STANDARD_MTU and port.interface != "lo" for port in case.all(InterfaceMtu))
     return make_finding(f"netmtu is {join_names(str(config.mtu) for config in large)}", () if wide else large)
 
 

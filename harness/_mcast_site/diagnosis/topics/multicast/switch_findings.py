@@ -10,6 +10,7 @@ from _mcast_site.diagnosis.findings import RuleFinding, make_finding
 from _mcast_site.diagnosis.incidents.current_state import starved_nodes
 from _mcast_site.facts.host_multicast import GroupFlooded, GroupReported, InterfaceMtu
 from _mcast_site.facts.names import join_names
+from _mcast_site.facts.patterns import MEMBERSHIP_S
 from _mcast_site.facts.port_settings import TrunkLacks
 from _mcast_site.facts.snooping import Members, QuerierSeen, RouterPorts, Snooping, TableOverflow, in_vlan
 from ..hosts.host_paths import cluster_paths, has_known_path
@@ -20,8 +21,6 @@ _RESPONSE_S = 10.0
 """The default maximum response time (RFC 9776 section 8.3)."""
 _QUERY_INTERVAL_S = 125.0
 """The default query interval (RFC 9776 section 8.2)."""
-_MEMBERSHIP_S = 260.0
-"""The default group membership interval (RFC 9776 section 8.4)."""
 
 
 def find_missing_querier(case: FactIndex) -> RuleFinding | None:
@@ -220,8 +219,8 @@ def find_interval_above_default_timeout(case: FactIndex) -> RuleFinding | None:
     if not case.has_symptoms:
         return None
     for every_s, querier, switch in _query_intervals(case):
-        if switch.membership_s is None and every_s >= _MEMBERSHIP_S:
-            usual = f"memberships on {{}} expire after {_MEMBERSHIP_S:g} s, assuming the default timeout"
+        if switch.membership_s is None and every_s >= MEMBERSHIP_S:
+            usual = f"memberships on {{}} expire after {MEMBERSHIP_S:g} s, assuming the default timeout"
             return _interval_mismatch(every_s, querier, switch, usual)
     return None
 
