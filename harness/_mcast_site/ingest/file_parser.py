@@ -29,6 +29,7 @@ from .bundles.service_files import service_of
 from .configs.base.line_coverage import LineCoverage, LineStatus
 from .configs.base.line_rules import Impact
 from .configs.base.platform import Platform
+from .configs.facts import spanned_line_numbers
 from .configs.linux.hosts import cluster_text
 from .configs.linux.keyfile_values import mark_trailing_blanks
 from .configs.pasted import with_host
@@ -431,9 +432,7 @@ def _add_output_coverage(beside: Outputs, lines: Sequence[Line], coverage: LineC
 
 def _mark_diagnosed(reading: ParsedOutput, coverage: LineCoverage) -> None:
     """Mark the command output that only the diagnosis parses. Its findings become assumptions instead."""
-    parsed: set[int] = set()
-    for section in reading.sections:
-        parsed.update(() if section.is_configuration else range(section.first, section.last + 1))
+    parsed = spanned_line_numbers(section for section in reading.sections if not section.is_configuration)
     parsed.difference_update(line.number for line in reading.unknown)
     for line in coverage.lines:
         if line.number in parsed:

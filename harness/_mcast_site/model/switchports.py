@@ -7,9 +7,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from .devices import Device, Port
+from .port_vlans import DEFAULT_VLAN
 from .vlan_ranges import format_ranges, vlans
 
-DEFAULT_VLAN = 1
 _NATIVE_IS_OPTIONAL = frozenset(
     {"junos", "junos-els", "procurve", "fastiron", "netiron", "dell-os9", "routeros"}
 )

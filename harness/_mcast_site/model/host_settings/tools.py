@@ -33,6 +33,8 @@ class Omission(NamedTuple):
     interface: str
     setting: str
     reason: str
+    is_rejected: bool = True
+    """Whether the tool rejects the interface, instead of choosing a value that the files do not show."""
 
 
 @dataclass(slots=True, kw_only=True)

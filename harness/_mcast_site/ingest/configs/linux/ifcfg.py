@@ -178,7 +178,8 @@ class _Reader:
             reason = (
                 f"NetworkManager may not apply the file of {name} to that interface, because it lacks DEVICE"
             )
-            self._host.device.tooling.omissions.append(Omission(name, "DEVICE", reason))
+            omission = Omission(name, "DEVICE", reason, is_rejected=link.kind is not LinkKind.PLAIN)
+            self._host.device.tooling.omissions.append(omission)
         if says.get("ZONE"):
             self._host.device.zones[name] = says["ZONE"]
         for key, value in says.items():

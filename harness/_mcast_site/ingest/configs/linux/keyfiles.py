@@ -141,13 +141,13 @@ def _omissions(file: Sequence[IniSection]) -> Iterator[Omission]:
             if is_invalid(section.name, entry.key, entry.value):
                 text = redact(f"{entry.key}={entry.value}")
                 reason = f"NetworkManager may misread or reject the profile of {name}, because of {text}"
-                yield Omission(name, entry.key, reason)
+                yield Omission(name, entry.key, reason, is_rejected=False)
     for section_name in foreign_sections(file):
         reason = f"NetworkManager may ignore [{section_name}] in the profile of {name}, or reject the profile"
-        yield Omission(name, section_name, reason)
+        yield Omission(name, section_name, reason, is_rejected=False)
     if matches_any_card(file):
         reason = f"NetworkManager may apply the profile {name} to any card, because it lacks interface-name"
-        yield Omission(name, "connection.interface-name", reason)
+        yield Omission(name, "connection.interface-name", reason, is_rejected=False)
 
 
 def read_files(host: LinuxHost, found: Iterable[Sequence[IniSection]]) -> None:

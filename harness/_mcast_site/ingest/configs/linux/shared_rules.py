@@ -159,7 +159,7 @@ def require_lease(host: LinuxHost, link: LinuxLink, version: int, setting: str) 
             f"NetworkManager deactivates {link.name} unless it obtains an automatic IPv{version} address, "
             f"because of {setting}"
         )
-        host.device.tooling.omissions.append(Omission(link.name, setting, reason))
+        host.device.tooling.omissions.append(Omission(link.name, setting, reason, is_rejected=False))
 
 
 def parse_vlan_list(link: LinuxLink, value: str) -> bool:

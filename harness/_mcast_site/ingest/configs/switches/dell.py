@@ -10,7 +10,7 @@ import re
 from collections.abc import Sequence
 
 from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, state, vlan_subject
-from _mcast_site.model.switchports import DEFAULT_VLAN
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage

@@ -3,7 +3,7 @@ has run.
 """
 
 from _mcast_site.model.devices import Device, Port, RoutedInterface
-from _mcast_site.model.switchports import DEFAULT_VLAN
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from ..base.classify import virtual_address
 from ..base.line_coverage import LineCoverage

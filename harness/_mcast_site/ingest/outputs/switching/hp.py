@@ -168,15 +168,15 @@ _QUERIER = re.compile(r"^Enabled(?: \(IP: (?P<address>[\w.:]+), Expires: (?P<exp
 
 def _comware(context: ParseContext) -> None:
     """Parse Comware's snooping status, which consists of global and per-VLAN sections of key/value lines."""
-    sections: list[tuple[Family, str, Line, Fields]] = []
+    sections: list[tuple[Family, str, Fields]] = []
     for line in context.block.lines:
         if match := _COMWARE.match(line.text):
-            sections.append((Family(match["family"]), match["vlan"] or "", line, Fields()))
+            sections.append((Family(match["family"]), match["vlan"] or "", Fields()))
             context.at(line)
         elif sections and (match := _PAIR.match(line.text)):
-            sections[-1][3][match["key"].strip()] = (match["value"], line)
+            sections[-1][2][match["key"].strip()] = (match["value"], line)
             context.at(line)
-    for family, vlan, line, values in sections:
+    for family, vlan, values in sections:
         if vlan:
             _comware_vlan(context, family, vlan, values)
         elif values.text("Global-enable").lower() == "disabled":
