@@ -55,6 +55,11 @@ class LogEvent(Fact):
     left: tuple[str, ...] = ()
     planned: bool = False
 
+    @property
+    def pause_s(self) -> float:
+        """The duration of a scheduling pause. Only an event of the kind ``PAUSE`` has one."""
+        return int(self.detail.partition(" ")[0] or 0) / 1000
+
     def describe(self) -> str:
         """Describe the event as a clause."""
         return describe_event(self)

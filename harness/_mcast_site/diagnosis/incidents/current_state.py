@@ -12,6 +12,7 @@ from _mcast_site.facts.hosts import CorosyncUnreachable, KnetLink
 from _mcast_site.facts.logs import LogEvent, NodeLog, SuspendedCorosync
 from _mcast_site.facts.observation import Fact
 from ..traffic import Traffic
+from .merge import YEAR_S
 from .types import Incident, Timeline
 
 SAME_STATE_S = 600.0
@@ -20,7 +21,6 @@ _RECOVERED_S = 600.0
 """How long the cluster must have worked after an incident for a later failure to be a separate one."""
 _HISTORY_S = 7 * 86400.0
 """The age from which an incident is only a note if the cluster is healthy."""
-_YEAR_S = 365.25 * 86400
 _STALL_WINDOW_S = 30.0
 """The period before the collection in which a disturbance of the ring counts as current."""
 _SAME_START_S = 10.0
@@ -213,7 +213,7 @@ def status_time(timeline: Timeline, views: Sequence[ClusterSeen]) -> float:
     if not timeline.has_year:
         # Move the status to the placeholder year of the logs, allowing the logs to end somewhat later.
         when = datetime.fromtimestamp(local_s, UTC)
-        years = int((local_s - timeline.end_s + _YEAR_S / 12) // _YEAR_S)
+        years = int((local_s - timeline.end_s + YEAR_S / 12) // YEAR_S)
         day = 28 if (when.month, when.day) == (2, 29) else when.day
         local_s = when.replace(year=when.year - years, day=day).timestamp()
     return local_s - (timeline.utc_offset_s or 0)

@@ -18,7 +18,7 @@ from .procedures import find_unfinished
 
 _MIN_SKEW_S = 2.0
 """The smallest clock difference that is corrected. Nodes log the same membership up to a second apart."""
-_YEAR_S = 365.25 * 86400
+YEAR_S = 365.25 * 86400
 _COROSYNC_KINDS = frozenset(
     {
         EventKind.STARTED,
@@ -211,7 +211,7 @@ def _possible_ids(events: Sequence[LogEvent]) -> set[str]:
 def _id_lost_in_pause(host: str, events: Mapping[str, Sequence[LogEvent]]) -> set[str]:
     """Return the ID that the other nodes lost during a host's longest pause, if they lost exactly one."""
     pauses = [
-        (int(event.detail.partition(" ")[0] or 0) / 1000, event.time_s)
+        (event.pause_s, event.time_s)
         for event in events[host]
         if event.kind is EventKind.PAUSE and event.time_s is not None
     ]
@@ -250,7 +250,7 @@ def _calendar_shifts(logs: Sequence[NodeLog], owners: Sequence[str], offset_s: i
 
 def shift_to_year(time_s: float, reference_s: float) -> float:
     """Return the number of seconds from a time to the same date in the year nearest to a reference."""
-    years = round((reference_s - time_s) / _YEAR_S)
+    years = round((reference_s - time_s) / YEAR_S)
     when = datetime.fromtimestamp(time_s, UTC)
     when = when.replace(day=min(when.day, 28))
     return (when.replace(year=when.year + years) - when).total_seconds()

@@ -104,15 +104,10 @@ def _paused_nodes(faults: Sequence[LogEvent], pairs: Sequence[_Pair]) -> tuple[s
         pauses = [
             pause
             for pause in pauses
-            if failed_s - _PAUSE_LEAD_S <= (pause.time_s or 0) <= failed_s + pause_duration_s(pause) + 1
+            if failed_s - _PAUSE_LEAD_S <= (pause.time_s or 0) <= failed_s + pause.pause_s + 1
         ]
     nodes = tuple(dict.fromkeys(pause.where for pause in pauses))
     return nodes if all(not pair.isdisjoint(nodes) for pair in pairs) else ()
-
-
-def pause_duration_s(event: LogEvent) -> float:
-    """Return the duration of a scheduling pause."""
-    return int(event.detail.partition(" ")[0] or 0) / 1000
 
 
 def _has_crashed(name: str, incident: Incident, faults: Sequence[LogEvent], log: Coverage | None) -> bool:

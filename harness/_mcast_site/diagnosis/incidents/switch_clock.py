@@ -25,6 +25,7 @@ from ..fact_index import FactIndex
 from .context import calendar_shift, onset_time
 from .current_state import SAME_STATE_S, latest_status, status_time
 from .episodes import Episode, find_episodes
+from .merge import YEAR_S
 from .switch_evidence import SwitchEvidence, UsedPort
 from .types import Incident, Scope
 
@@ -42,7 +43,6 @@ MIN_BOOT_S, _MAX_BOOT_S = 15.0, 900.0
 """The range of the time that a switch needs to restart. A firmware update takes longest."""
 _MAX_DRIFT_S = 300.0
 _ZONE_STEP_S, _HOUR_S, _MAX_ZONE_S, _DAY_S = 1800.0, 3600.0, 14 * 3600.0, 86400.0
-_YEAR_S = 365.25 * _DAY_S
 _MAX_ANCHORS = 200
 """The number of latest events that are tried for an offset. The comparison takes quadratic time."""
 _RESETS = frozenset(
@@ -361,7 +361,7 @@ class _Acceptance:
         if is_same_clock and shown_s is not None and abs(offset_s - shown_s) > _HOUR_S:
             return False
         # A clock that was set is not days behind. Such a log ends before the incident.
-        if time.is_set and _DAY_S < abs(offset_s) < _YEAR_S:
+        if time.is_set and _DAY_S < abs(offset_s) < YEAR_S:
             return False
         # The log cannot continue long after it was collected.
         if self.events[-1][0] - offset_s > collection_time(self.case) + _DAY_S:

@@ -19,7 +19,7 @@ from .episodes import Episode, find_episodes
 from .inputs import cluster_interfaces
 from .querier_absence import find_querier_absence
 from .reboots import find_vote_shortage
-from .scope import is_deliberate_fencing, pause_duration_s
+from .scope import is_deliberate_fencing
 from .switch_clock import NEAR_S, RECOVERY_S, TOLERANCE_S
 from .switch_triggers import find_switch_triggers
 from .tracker import HOST_RESET
@@ -124,11 +124,11 @@ def _pauses(incident: Incident) -> Iterator[Trigger]:
     pauses = [event for event in incident.events if event.kind is EventKind.PAUSE and not event.planned]
     if all(event.where not in incident.nodes for event in pauses):
         return
-    for event in sorted(pauses, key=lambda event: (round(event.time_s or 0), -pause_duration_s(event))):
+    for event in sorted(pauses, key=lambda event: (round(event.time_s or 0), -event.pause_s)):
         if event.where in ends_s and (event.time_s or 0) - ends_s[event.where] <= _CLOCK_S:
             continue
         ends_s[event.where] = event.time_s or 0
-        start_s = None if event.time_s is None else event.time_s - pause_duration_s(event)
+        start_s = None if event.time_s is None else event.time_s - event.pause_s
         pause = Trigger(kind=TriggerKind.PAUSE, device=event.where, start_s=start_s, end_s=event.time_s)
         yield _with_events(pause, event)
 

@@ -10,7 +10,7 @@ from statistics import median_low
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
-from _mcast_site.diagnosis.incidents.scope import is_deliberate_fencing, pause_duration_s
+from _mcast_site.diagnosis.incidents.scope import is_deliberate_fencing
 from _mcast_site.diagnosis.incidents.timeline import FLAP_WINDOW_S
 from _mcast_site.diagnosis.incidents.tracker import HOST_RESET, REFORMATION_WINDOW_S
 from _mcast_site.diagnosis.incidents.types import Incident, LinkOutage, Scope, Timeline
@@ -493,9 +493,9 @@ def find_pauses(*, is_decisive: bool) -> Find:
             pauses = events_of(incident, EventKind.PAUSE)
             for node in incident.nodes if is_decisive else dict.fromkeys(event.where for event in pauses):
                 own = [event for event in pauses if event.where == node]
-                longest = max(own, key=pause_duration_s)
+                longest = max(own, key=lambda event: event.pause_s)
                 finding = _node_finding(case, longest, cite(own))
-                is_long = pause_duration_s(longest) >= _SUSPENDED_S
+                is_long = longest.pause_s >= _SUSPENDED_S
                 yield _as_suspension(finding, longest) if finding and is_long else finding
 
     return find
@@ -506,7 +506,7 @@ def _as_suspension(finding: RuleFinding, pause: LogEvent) -> RuleFinding:
     node = name_nodes([pause.where])
     return replace(
         finding,
-        title=f"corosync on {node} was suspended or starved for {format_duration(pause_duration_s(pause))}, "
+        title=f"corosync on {node} was suspended or starved for {format_duration(pause.pause_s)}, "
         "and then resumed",
         command="journalctl -u corosync | grep -i schedul; vmstat 1",
         tells="compare the time with snapshots, backups and migrations, and look for swapping",
