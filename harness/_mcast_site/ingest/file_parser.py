@@ -29,6 +29,7 @@ from .bundles.service_files import service_of
 from .configs.base.line_coverage import LineCoverage, LineStatus
 from .configs.base.line_rules import Impact
 from .configs.base.platform import Platform
+from .configs.facts import spanned_line_numbers
 from .configs.linux.hosts import cluster_text
 from .configs.linux.keyfile_values import mark_trailing_blanks
 from .configs.pasted import with_host
@@ -329,7 +330,6 @@ def service_output(member: Member, source: str, service: str) -> ParsedOutput:
         host=member.host,
         first=1,
         last=max(1, sum(1 for _ in member.lines())),
-        verified=True,
         facts=(),
         is_configuration=True,
     )
@@ -432,9 +432,7 @@ def _add_output_coverage(beside: Outputs, lines: Sequence[Line], coverage: LineC
 
 def _mark_diagnosed(reading: ParsedOutput, coverage: LineCoverage) -> None:
     """Mark the command output that only the diagnosis parses. Its findings become assumptions instead."""
-    parsed: set[int] = set()
-    for section in reading.sections:
-        parsed.update(() if section.is_configuration else range(section.first, section.last + 1))
+    parsed = spanned_line_numbers(section for section in reading.sections if not section.is_configuration)
     parsed.difference_update(line.number for line in reading.unknown)
     for line in coverage.lines:
         if line.number in parsed:
@@ -476,6 +474,6 @@ def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> P
             problems.append(AssumptionCode.FILE_NOT_READ.assumption(file=member.name, reason=reason))
     found = facts_from_summary(listener.summary(last_s), member.host or member.name)
     facts = tuple(replace(fact, at=Place(source=source, line=1)) for fact in found)
-    section = OutputSection(name=CAPTURE, host=member.host, first=1, last=count, verified=True, facts=facts)
+    section = OutputSection(name=CAPTURE, host=member.host, first=1, last=count, facts=facts)
     gap = Gap(kind=GapKind.NOT_CHECKED, reason="any unicast packets in capture files")
     return ParsedOutput(source=source, sections=(section,) if count else (), unknown=(), gaps=(gap,))

@@ -294,16 +294,17 @@ def resolve_omping_hosts(readings: Sequence[ParsedOutput]) -> tuple[ParsedOutput
 
 def _contexts(part: _Part, block: Block) -> Iterable[tuple[str, ParseContext]]:
     if part.shape is not None:
-        return [
-            (context.name or part.shape.name, context)
-            for context in part.shape.read(block, part.shape.verified)
-        ]
+        return [(context.name or part.shape.name, context) for context in part.shape.read(block)]
     if not part.is_json:
         return []
+    try:
+        data = json.loads("\n".join(line.text for line in block.lines))
+    except ValueError, RecursionError:
+        return []
     context = ParseContext(block=block)
-    if linux.read_json(context):
+    if linux.read_json(context, data):
         return [("JSON of bridge or ip", context)]
-    daemons.read_json(context)
+    daemons.read_json(context, data)
     return [("JSON of mctl or FRRouting", context)]
 
 
@@ -313,7 +314,6 @@ def _section(name: str, context: ParseContext) -> OutputSection:
         host=context.block.host,
         first=min(context.understood),
         last=max(context.understood),
-        verified=context.verified,
         facts=tuple(
             replace(fact, words=redact(fact.words)) if isinstance(fact, HostFilter) else fact
             for fact in context.facts
