@@ -5,6 +5,7 @@ The planner decides how bonds react, so each other behaviour is planned again an
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from itertools import combinations
 
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.assumptions import Assumption
@@ -13,21 +14,23 @@ from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.errors import HarnessError
 from _mcast.plan.types.bonds import MERGED_SETTINGS
 from _mcast.plan.types.model import ActionKind, ExpectLoad, Plan
-from _mcast.scenario.sections.bonds import BondCase
+from _mcast.scenario.sections.bonds import MAX_MEMBER_LINKS, BondCase
 from _mcast.verdict.counterexamples import as_counterexample
 from .other_seeds import random_outcome
 from .variations import Variations, failed_expectations
 
 _RETURNS = frozenset({ActionKind.LINK_UP, ActionKind.RESTART_NODE})
+_POSITIONS = frozenset(range(MAX_MEMBER_LINKS))
+_LATE_LACP = BondCase(early_members=frozenset())
 _LACP_CONDITIONS = {
-    BondCase.EARLY_LACP: "LACP reacts sooner",
-    BondCase.LONG_SUSPENSION: "LACP suspends the bond for longer",
-    BondCase.EARLY_FIRST_MEMBER: "LACP removes the first silent member long before the others",
-    BondCase.EARLY_FURTHER_MEMBERS: "LACP removes a further silent member before the first",
+    BondCase(early_members=_POSITIONS): "LACP reacts sooner",
+    BondCase(early_members=_POSITIONS, recovers_late=True): "a recovered member rejoins later",
+    _LATE_LACP: "LACP reacts later",
 }
+_OTHER_ORDER = "LACP removes the silent members in another order"
 _LACP_REASON = (
-    "this expectation fails if {} ({}); Linux removes a silent member after 60 to 90 s, or after 2 to 3 s at "
-    "the fast rate, so widen the bound or the time window"
+    "this expectation fails if {} ({}); Linux removes a silent member after 60 to 99 s, or after 2 to 3.3 s "
+    "at the fast rate, and can take 34 s to use it again, so widen the bound or the time window"
 )
 _MONITOR_REASON = (
     "this expectation fails if a bond loses the first report after its links return, before its link monitor "
@@ -43,11 +46,11 @@ def find_failing_bond_cases(variations: Variations) -> Iterator[Assumption]:
     """Yield a counterexample for each failure with another behaviour of bonds. Raises KeyboardInterrupt."""
     plan = variations.plan
     if _may_time_out(plan):
-        for case, verdict in _failures(variations, _LACP_CONDITIONS):
-            reason = _LACP_REASON.format(_LACP_CONDITIONS[case], verdict.got)
+        for case, verdict in _failures(variations, _lacp_cases(variations)):
+            reason = _LACP_REASON.format(_LACP_CONDITIONS.get(case, _OTHER_ORDER), verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
     if _may_restart_static_bond(plan):
-        for _, verdict in _failures(variations, (BondCase.LATE_MONITOR,)):
+        for _, verdict in _failures(variations, (BondCase(has_late_monitor=True),)):
             reason = _MONITOR_REASON.format(verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "link-monitor"))
     if merged := [item for item in plan.assumptions if item.parameter("subject") == MERGED_SETTINGS]:
@@ -63,6 +66,23 @@ def _may_time_out(plan: Plan) -> bool:
     if not has_lacp and not any(port.lacp for switch in switches for port in switch.ports):
         return False
     return any(item.effective_loss == 1 for end in plan.impaired_ever for item in end.impairments)
+
+
+def _lacp_cases(variations: Variations) -> Iterator[BondCase]:
+    """Yield the extremes of LACP's timers, and then each set of silent members that can be removed first."""
+    yield from _LACP_CONDITIONS
+    impairments = (item for end in variations.plan.impaired_ever for item in end.impairments)
+    if len({item.cable.name for item in impairments if item.cable and item.effective_loss == 1}) < 2:
+        return
+    late = _plan_case(variations, _LATE_LACP)
+    alone = {position: BondCase(early_members=frozenset({position})) for position in _POSITIONS}
+    silent = [position for position, case in alone.items() if _plan_case(variations, case) != late]
+    for count in range(1, len(silent)):
+        yield from (BondCase(early_members=frozenset(early)) for early in combinations(silent, count))
+
+
+def _plan_case(variations: Variations, case: BondCase) -> Plan:
+    return variations.plan_like(replace(variations.variant, bond_case=case))
 
 
 def _may_restart_static_bond(plan: Plan) -> bool:
@@ -83,7 +103,7 @@ def _describe_peer_failures(variations: Variations) -> Iterator[str]:
     if any(isinstance(item, ExpectLoad) and item.share_at_most < 1 for item in variations.plan.expectations):
         yield "a switch that misses the queries can flood multicast"
     try:
-        for _, outcome in _predict_cases(variations, (BondCase.FIRST_PEER, BondCase.SECOND_PEER)):
+        for _, outcome in _predict_cases(variations, (BondCase(deciding_peer=0), BondCase(deciding_peer=1))):
             if failed := failed_expectations(outcome):
                 yield f"the expectation in line {failed[0].where.line} fails"
             elif outcome.status is not Status.PASSED:
@@ -96,7 +116,7 @@ def _predict_cases(variations: Variations, cases: Iterable[BondCase]) -> Iterato
     """Yield the outcome of each case that changes the plan. Raises ScenarioError."""
     tried = [variations.plan]
     for case in cases:
-        plan = variations.plan_like(replace(variations.variant, bond_case=case))
+        plan = _plan_case(variations, case)
         if plan not in tried:
             tried.append(plan)
             yield case, predict_or_interrupt(plan).outcome

@@ -22,7 +22,7 @@ from .missing_files import describe_missing
 from .model import Scenario, VariantRole
 from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
-from .sections.bonds import BondCase
+from .sections.bonds import USUAL_CASE, BondCase
 from .sections.expectations import Expectation
 from .source import FilePosition, Mapping, Node, Scalar, find, merge, node_at, parse, read, to_data
 from .variant_merging import merge_variants, without_keys
@@ -66,7 +66,7 @@ class LoadedVariant:
     If the variant is invalid, the invalid parts were removed so that the rest could be checked. Such a
     variant is never run.
     """
-    bond_case: BondCase = BondCase.USUAL
+    bond_case: BondCase = USUAL_CASE
 
     def with_profiles(self, profiles: abc.Mapping[str, Profile]) -> LoadedVariant:
         """Return the variant with the given profiles in place of those that its switches refer to."""

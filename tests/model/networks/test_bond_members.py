@@ -93,3 +93,21 @@ def test_carrier_loss_of_a_standby_member_is_an_assumption_if_peers_send_to_it(t
     """
     codes = {assumption.code for assumption in plan_of(tmp_path, text).assumptions}
     assert (AssumptionCode.HOST_BOND in codes) is is_listed
+
+
+@pytest.mark.parametrize(
+    ("restore_s", "later", "rejoins_s"),
+    [
+        (14, "", 16),
+        (17, "", 49),
+        (55, "", 82),
+        (20, '{at: 22s, link_down: "n1:eno2"}, {at: 23s, link_up: "n1:eno2"}', 25),
+        (20, "{at: 22s, link_down: [n1, sw1]}, {at: 23s, link_up: [n1, sw1]}", 25),
+        (20, "{at: 22s, restart_node: n1}", 24),
+        (20, "{at: 22s, restart_switch: sw1}", 49),
+    ],
+)
+def test_expired_member_waits_for_a_slow_lacpdu_or_a_new_carrier(tmp_path, restore_s, later, rejoins_s):
+    restore = f'{{at: {restore_s}s, restore: {{between: ["n1:eno2", sw1]}}}}'
+    actions = plan(tmp_path, f"{SILENCE}, {restore}, {later}", "fast", "fast").actions
+    assert {action.at_s for action in actions if "rejoins" in action.text} == {rejoins_s}

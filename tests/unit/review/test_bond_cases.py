@@ -43,13 +43,15 @@ def lacp_codes(rate, link, restore_s, window, result):
     [
         ("slow", (11, 69), "none", False),
         ("slow", (11, 75), "none", True),
-        ("slow", (101, 120), "all", False),
+        ("slow", (101, 120), "all", True),
+        ("slow", (110, 120), "all", False),
         ("fast", (10.1, 11.9), "none", False),
         ("fast", (10.1, 12.5), "none", True),
-        ("fast", (13.1, 15), "all", False),
+        ("fast", (13.1, 15), "all", True),
+        ("fast", (13.4, 15), "all", False),
     ],
 )
-def test_silent_member_can_be_removed_one_interval_early(rate, window, result, is_withheld):
+def test_silent_member_can_be_removed_one_interval_early_or_a_tenth_late(rate, window, result, is_withheld):
     codes = lacp_codes(rate, "n1.eno2", 120 if rate == "slow" else 15, window, result)
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
@@ -57,7 +59,7 @@ def test_silent_member_can_be_removed_one_interval_early(rate, window, result, i
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("window", "result", "is_withheld"),
-    [((111, 130), "none", True), ((137, 150), "all", True), ((141, 150), "all", False)],
+    [((111, 130), "none", True), ((137, 150), "all", True), ((145, 150), "all", False)],
 )
 def test_suspended_bond_can_recover_at_any_time_within_an_interval(window, result, is_withheld):
     codes = lacp_codes("slow", "n1", 110, window, result)
@@ -65,13 +67,30 @@ def test_suspended_bond_can_recover_at_any_time_within_an_interval(window, resul
 
 
 @pytest.mark.slow
-def test_suspended_fast_bond_can_just_miss_an_lacpdu():
-    """The phase of the timeout puts an LACPDU between 78 s and 79 s, and the next one 30 s later."""
-    assert lacp_codes("fast", "n1", 78.9, (108.3, 115), "all") == {Code.RANDOM_OUTCOME}
+@pytest.mark.parametrize(
+    ("restore_s", "window", "result", "is_withheld"),
+    [
+        (13.5, (10.1, 15), "none", True),
+        (13.5, (15.6, 30), "all", False),
+        (15.5, (18, 30), "all", True),
+        (30, (10.1, 44.9), "none", False),
+        (30, (10.1, 47), "none", True),
+        (30, (49.5, 60), "all", True),
+        (30, (50.7, 60), "all", False),
+        (47, (50.7, 60), "all", True),
+        (50, (10.1, 74), "none", True),
+        (52, (10.1, 74), "none", False),
+        (52, (83.7, 90), "all", False),
+    ],
+)
+def test_suspended_fast_bond_recovers_within_a_window(restore_s, window, result, is_withheld):
+    """The bond sends LACPDUs between 45 s and 50.6 s, and again between 75 s and 83.6 s."""
+    codes = lacp_codes("fast", "n1", restore_s, window, result)
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("from_s", "is_withheld"), [(0, True), (102, False)])
+@pytest.mark.parametrize(("from_s", "is_withheld"), [(0, True), (111, False)])
 def test_removal_of_one_silent_member_can_move_a_stream_to_another(from_s, is_withheld):
     """The stream uses the intact member while the bond has three members or one, but not with two."""
     bond = {"mode": "802.3ad", "on": ["a"] * 3, "lacp_rate": "slow", "xmit_hash_policy": "layer3+4"}
@@ -82,6 +101,25 @@ def test_removal_of_one_silent_member_can_move_a_stream_to_another(from_s, is_wi
     feed = {"group": "239.1.1.1", "port": 5010, "senders": "n1", "receivers": "n2", "rate": "1/s"}
     timeline = [
         {"at": f"{9 + number}s", "silence": {"between": [f"n1.eno{number}", "a"]}} for number in (1, 2)
+    ]
+    expectation = {"by": "multicast", "from": f"{from_s}s", "result": "all"}
+    codes = withholding_codes(network, expectation, feed, timeline=timeline, duration="130s")
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("from_s", "is_withheld"), [(0, True), (112, False)])
+def test_any_of_three_silent_members_can_be_removed_first(from_s, is_withheld):
+    """The stream uses the intact member if the members are removed in the order of the steps."""
+    bond = {"mode": "802.3ad", "on": ["a"] * 4, "lacp_rate": "slow", "xmit_hash_policy": "layer3+4"}
+    network = {
+        "switches": {"a": {"profile": "unmanaged"}},
+        "nodes": {"n1": {"bond": bond}, "n2": {"on": "a"}},
+    }
+    feed = {"group": "239.1.1.1", "port": 5004, "senders": "n1", "receivers": "n2", "rate": "1/s"}
+    timeline = [
+        {"at": f"{at_s}s", "silence": {"between": [f"n1.eno{number}", "a"]}}
+        for at_s, number in ((10, 1), (11, 3), (12, 4))
     ]
     expectation = {"by": "multicast", "from": f"{from_s}s", "result": "all"}
     codes = withholding_codes(network, expectation, feed, timeline=timeline, duration="130s")

@@ -326,6 +326,12 @@ class LinkSteps:
             self._down_interfaces.add(name)
         return changes
 
+    def restart_interface(self, name: str) -> None:
+        """Notify the bond of an interface, if it has one, that its node has restarted."""
+        for near, _ in self._cables:
+            if near.device == name:
+                self._aggregates.restart_lacp(self._aggregates.members_at(near), self._now_s)
+
     def _describe_dead(self, lane: Cable) -> str:
         is_down = any(owner_of(end.device) in self._down_interfaces for end in lane)
         return "the node's interface is down" if is_down else "one end has no power"

@@ -308,6 +308,8 @@ class Timeline:
         changes: list[Change] = []
         for target in targets:
             changes += self._interfaces.restore(target, loc)
+            if kind is ActionKind.RESTART_NODE:
+                self._cables.restart_interface(target)
             changes.append(Change(kind=kind, text=f"restart {target}", target=target))
         return tuple(changes)
 

@@ -9,9 +9,11 @@ A balance-rr bond uses its links in turn instead, but sends all IGMP on one link
 replaces (bond_xmit_roundrobin_slave_get). This module uses no I/O or clock.
 """
 
+import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import product
 
 from _mcast.net.protocols.link_aggregation import (
     FAST_INTERVAL_S,
@@ -21,7 +23,7 @@ from _mcast.net.protocols.link_aggregation import (
     WAIT_WHILE_S,
     HashPolicy,
 )
-from _mcast.scenario.sections.bonds import Bond, BondCase, BondMode, LacpRate
+from _mcast.scenario.sections.bonds import MAX_MEMBER_LINKS, USUAL_CASE, Bond, BondCase, BondMode, LacpRate
 from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
 from ..types.devices import End, PlanSwitch
@@ -29,8 +31,10 @@ from ..types.impairment import FrameKind, Impairment, OneCable
 
 LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
 _LACP_INTERVALS_S = {LacpRate.FAST: FAST_INTERVAL_S, LacpRate.SLOW: SLOW_INTERVAL_S}
-_EARLY_CASES = frozenset({BondCase.EARLY_LACP, BondCase.LONG_SUSPENSION})
-"""The cases in which a fault begins just before an LACPDU is due, instead of just after it."""
+_LONGEST_TICK = 1.1
+"""The factor by which LACP's timers can run late. Their tick of 100 ms takes 110 ms if CONFIG_HZ is 100."""
+_HANDSHAKE_S = 1.0
+"""The longest time from a member's first LACPDU until both ends use the member again."""
 _CARRIER_DETECTION_S = 0.1
 """The longest time for which an end keeps sending on a link that has lost its carrier."""
 ARP_DETECTION_INTERVALS = 3
@@ -72,7 +76,7 @@ class Aggregate:
     """Whether the scenario describes the aggregate with ``bond``, instead of as two port-channels."""
     has_named_port: bool = False
     """Whether a ``bond`` leads to a named port-channel, whose hash policy is its own."""
-    case: BondCase = BondCase.USUAL
+    case: BondCase = USUAL_CASE
 
     @property
     def is_round_robin(self) -> bool:
@@ -128,7 +132,7 @@ def _negotiation_time_s(aggregate: Aggregate) -> float:
     if bond.mode is BondMode.LACP:
         return _NEGOTIATION_S + bond.updelay_s
     interval_s = bond.mii_interval_s or bond.arp_interval
-    return interval_s + _MONITOR_LAG_S if interval_s and aggregate.case is BondCase.LATE_MONITOR else 0.0
+    return interval_s + _MONITOR_LAG_S if interval_s and aggregate.case.has_late_monitor else 0.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -150,6 +154,12 @@ class AggregateMember:
         if not aggregate.member_names:
             return (f"{aggregate.host}:{self.cable}",)
         return aggregate.member_names[aggregate.written.interfaces.index(self.cable)]
+
+    @property
+    def is_early(self) -> bool:
+        """Whether a fault begins just before an LACPDU is due. Each member has its own phase."""
+        position = self.aggregate.written.interfaces.index(self.cable)
+        return position % MAX_MEMBER_LINKS in (self.aggregate.case.early_members or ())
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -180,7 +190,6 @@ class _State:
     carrying: list[str]
     overdue: str = ""
     """A failed member link that stays active only because it is the bond's last active member."""
-    overdue_s: float = 0.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -214,6 +223,8 @@ class Aggregates:
         """The member links whose carrier has just returned."""
         self._timers: dict[tuple[str, str, int], _Timer] = {}
         """The pending changes, keyed by host, member link and side."""
+        self._expired_s: dict[tuple[str, str, int], float] = {}
+        """The time since which each end of an inactive member link has lacked an LACP partner."""
 
     def members_at(self, end: End) -> tuple[AggregateMember, ...]:
         """Return the member links of the aggregate that has a link end, or none for any other link end."""
@@ -314,20 +325,22 @@ class Aggregates:
         """
         deaf = mute if isinstance(mute, tuple) else (mute, mute)
         written = member.aggregate.written
+        has_regained = (member.aggregate.host, member.cable) in self._regained
+        if has_regained:
+            self.restart_lacp((member,), at_s)
         for side in _SIDES:
             removal = self._removal(member, side, deaf)
             if removal is not None:
                 delay_s, why = removal
             elif written.mode is BondMode.LACP:
-                delay_s, why = (
-                    max(WAIT_WHILE_S, self._next_lacpdu_s(member, at_s) - at_s),
-                    "the link has recovered",
-                )
+                is_prompt = member.is_early and not (member.aggregate.case.recovers_late or has_regained)
+                delay_s = max(0.0 if is_prompt else WAIT_WHILE_S, self._next_lacpdu_s(member, at_s) - at_s)
+                why = "the link has recovered"
             else:
                 delay_s, why = _carrier_detection_s(written), "the link has recovered"
             timer = _Timer(due_s=round(at_s + delay_s, 9), carries=removal is None, why=why, loc=loc)
             is_delayed = side == 0 or written.mode is BondMode.LACP  # LACP waits for the host
-            if timer.carries and is_delayed and (member.aggregate.host, member.cable) in self._regained:
+            if timer.carries and is_delayed and has_regained:
                 timer = replace(timer, due_s=round(timer.due_s + written.updelay_s, 9))
             self._schedule(member, side, timer)
             if written.mode is not BondMode.LACP:
@@ -337,8 +350,9 @@ class Aggregates:
             self._monitor_igmp_link(member, at_s, loc, is_deaf=deaf[0])
 
     def link_up(self, ends: Iterable[End], at_s: float, loc: Loc) -> None:
-        """Schedule the reaction of the balance-rr bonds at ``ends``, all of whose links were down."""
+        """Schedule the reaction of the bonds at ``ends``, all of whose links were down."""
         for end in ends:
+            self.restart_lacp(self.members_at(end), at_s)
             aggregate = self._by_end.get(end)
             if aggregate is None or not aggregate.is_round_robin:
                 continue
@@ -381,25 +395,39 @@ class Aggregates:
             follows_outage=timer.carries,
         )
 
-    def _next_lacpdu_s(self, member: AggregateMember, at_s: float) -> float:
-        """Return the time of the next LACPDU on a member of a suspended bond, or else ``at_s``.
+    def restart_lacp(self, members: Iterable[AggregateMember], at_s: float) -> None:
+        """Let the expired members send LACPDUs every second again, because their carrier has returned."""
+        for member, side in product(members, _SIDES):
+            key = member.aggregate.host, member.cable, side
+            if key not in self._expired_s:
+                continue
+            self._expired_s[key] = at_s
+            if (timer := self._timers.get(key)) is not None:
+                due_s = round(at_s + WAIT_WHILE_S + member.aggregate.written.updelay_s, 9)
+                self._timers[key] = replace(timer, due_s=min(timer.due_s, due_s))
 
-        Both ends first keep trying. They then assume a partner with the slow rate, unless a carrier returns.
+    def _next_lacpdu_s(self, member: AggregateMember, at_s: float) -> float:
+        """Return the time of the next LACPDU on a member that recovers at ``at_s``.
+
+        An expired end keeps trying for the short timeout, and then assumes a partner with the slow rate.
         """
-        host = member.aggregate.host
-        states = [self._states[host, side] for side in _SIDES]
-        if (host, member.cable) in self._regained or not all(state.overdue for state in states):
+        aggregate = member.aggregate
+        expired_s = [self._expired_s.get((aggregate.host, member.cable, side), at_s) for side in _SIDES]
+        if at_s <= max(expired_s) + FAST_TIMEOUT_S - FAST_INTERVAL_S:
             return at_s
-        slow_from_s = max(state.overdue_s for state in states) + _RETRY_S
-        if at_s <= slow_from_s:
-            return at_s
-        case = member.aggregate.case
-        if case in _EARLY_CASES and member.aggregate.written.lacp_rate is LacpRate.SLOW:
-            return at_s if case is BondCase.EARLY_LACP else at_s + SLOW_INTERVAL_S
-        wait_s = (slow_from_s - at_s) % SLOW_INTERVAL_S
-        # After a slightly later timeout, an LACPDU would have been sent just before the link recovered.
-        may_miss = wait_s + FAST_INTERVAL_S + _RETRY_S - _SHORT_RETRY_S >= SLOW_INTERVAL_S
-        return at_s + (SLOW_INTERVAL_S if may_miss and case is BondCase.LONG_SUSPENSION else wait_s)
+        slow_from_s, longest_s = min(expired_s) + FAST_TIMEOUT_S, SLOW_INTERVAL_S * _LONGEST_TICK
+        if not member.is_early:
+            return at_s + (slow_from_s - at_s) % longest_s
+        # The window for each further LACPDU begins one interval later, and ends one longest interval later.
+        rate = aggregate.written.lacp_rate
+        lag_s = (LACP_TIMEOUTS_S[rate] + FAST_TIMEOUT_S) * (_LONGEST_TICK - 1)
+        window_end_s = slow_from_s + _LACP_INTERVALS_S[rate] + lag_s + _HANDSHAKE_S
+        if aggregate.case.recovers_late:
+            count = math.floor((at_s + FAST_INTERVAL_S - slow_from_s) / SLOW_INTERVAL_S) + 1
+            return min(at_s + longest_s + _HANDSHAKE_S, window_end_s + count * longest_s)
+        if min(expired_s) < max(expired_s):  # an end that has received the LACPDU retries again
+            window_end_s += _RETRY_S
+        return max(at_s, slow_from_s + math.ceil((at_s - window_end_s) / longest_s) * SLOW_INTERVAL_S)
 
     def _skip_updelay(self, aggregate: Aggregate, side: int, at_s: float) -> None:
         """Let the first member that waits for its updelay join early, if all active members are down."""
@@ -423,8 +451,10 @@ class Aggregates:
         if written.mode is BondMode.LACP and any(deaf):
             rate = aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)
             timeout_s, retry_s = LACP_TIMEOUTS_S[rate], _RETRY_S
-            if self._times_out_early(member, side):
+            if member.is_early:
                 timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], _SHORT_RETRY_S
+            elif aggregate.case.early_members is not None:
+                timeout_s, retry_s = timeout_s * _LONGEST_TICK, retry_s * _LONGEST_TICK
             if deaf[side]:
                 return timeout_s, f"no LACPDU received for {seconds(LACP_TIMEOUTS_S[rate])}"
             # An end that still receives LACPDUs uses the link until its partner has stopped retrying.
@@ -432,15 +462,6 @@ class Aggregates:
         if written.arp_interval and side == 0 and deaf[side]:
             return ARP_DETECTION_INTERVALS * written.arp_interval, "the ARP monitor receives no frames"
         return None
-
-    def _times_out_early(self, member: AggregateMember, side: int) -> bool:
-        """Return whether a fault begins just before an LACPDU is due. Each member has its own phase."""
-        aggregate = member.aggregate
-        others = (cable for cable in aggregate.written.interfaces if cable != member.cable)
-        timers = (self._timers.get((aggregate.host, cable, side)) for cable in others)
-        is_first = all(timer is None or timer.carries for timer in timers)
-        own_case = BondCase.EARLY_FIRST_MEMBER if is_first else BondCase.EARLY_FURTHER_MEMBERS
-        return aggregate.case in {own_case, *_EARLY_CASES}
 
     def set_link(self, member: AggregateMember, *, up: bool) -> None:
         """Record that a member link has gone down or come up."""
@@ -457,8 +478,12 @@ class Aggregates:
         if member.aggregate.is_round_robin and earlier._igmp_links.get(same.aggregate.host) == same.cable:
             self._igmp_links[member.aggregate.host] = member.cable
         for side in (*_SIDES, _IGMP) if member.aggregate.is_round_robin else _SIDES:
-            if (timer := earlier._timers.get((same.aggregate.host, same.cable, side))) is not None:
-                self._timers[member.aggregate.host, member.cable, side] = timer
+            key = member.aggregate.host, member.cable, side
+            old_key = same.aggregate.host, same.cable, side
+            if old_key in earlier._timers:
+                self._timers[key] = earlier._timers[old_key]
+            if old_key in earlier._expired_s:
+                self._expired_s[key] = earlier._expired_s[old_key]
 
     def keep_out(self, member: AggregateMember, sides: Iterable[int] = _SIDES) -> None:
         """Make a member link inactive at once, unless it is the last active member."""
@@ -521,9 +546,14 @@ class Aggregates:
     def _apply_timer(self, member: AggregateMember, side: int) -> bool:
         """Change the links on which one end sends, and return whether they have changed."""
         state = self._states[member.aggregate.host, side]
-        timer = self._timers.pop((member.aggregate.host, member.cable, side))
+        key = member.aggregate.host, member.cable, side
+        timer = self._timers.pop(key)
+        if timer.carries:
+            self._expired_s.pop(key, None)
+        elif member.aggregate.written.mode is BondMode.LACP:
+            self._expired_s[key] = timer.due_s
         if not timer.carries and state.carrying == [member.cable]:
-            state.overdue, state.overdue_s = member.cable, timer.due_s
+            state.overdue = member.cable
             # The last link stays active until another one recovers, but with LACP it carries nothing.
             return member.aggregate.written.mode is BondMode.LACP
         carrying = set(state.carrying) - {state.overdue, member.cable}

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
-from _mcast.scenario.sections.bonds import BondCase
+from _mcast.scenario.sections.bonds import USUAL_CASE, BondCase
 from _mcast.scenario.sections.links import SpanningTree as WrittenTree
 from _mcast.scenario.sections.network import Network, Nodes, Router
 from _mcast.scenario.sections.nics import Plugged
@@ -119,7 +119,7 @@ def plan_network(
     model: PortModel | None = None,
     *,
     runs_programs: bool = False,
-    bond_case: BondCase = BondCase.USUAL,
+    bond_case: BondCase = USUAL_CASE,
 ) -> PlannedNetwork:
     """Resolve a network, collecting errors and omitting the devices that have them.
 

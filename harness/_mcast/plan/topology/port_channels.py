@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.config.link_rules import UNTAGGED, is_lacp_mismatch, lacks_lacp_partner
-from _mcast.scenario.sections.bonds import BondCase, BondMode
+from _mcast.scenario.sections.bonds import USUAL_CASE, BondCase, BondMode
 from _mcast.scenario.storm_control import EVERY_PORT
 from ..resolve.device_names import bond_name
 from ..resolve.names import DoubtfulWarning, ErrorCollector
@@ -78,7 +78,7 @@ def bundle_links(
     switches: Mapping[str, Chassis],
     errors: ErrorCollector,
     failing: Collection[str] = (),
-    case: BondCase = BondCase.USUAL,
+    case: BondCase = USUAL_CASE,
 ) -> tuple[LogicalLink, ...]:
     """Return the logical links in file order, and report ports that are connected more than once.
 
@@ -104,7 +104,7 @@ def bundle_links(
             _resolve_split(bundles, sharing, errors)
     for bundle in bundles:
         _assume_mlag(bundle, errors)
-    if case in {BondCase.FIRST_PEER, BondCase.SECOND_PEER}:
+    if case.deciding_peer is not None:
         return tuple(_with_either_peer(bundle, case) for bundle in bundles)
     return tuple(bundles)
 
@@ -112,7 +112,7 @@ def bundle_links(
 def _with_either_peer(bundle: LogicalLink, case: BondCase) -> LogicalLink:
     if not any(have_merged_settings(bundle.legs(side)) for side in (0, 1)):
         return bundle
-    members = bundle.members if case is BondCase.FIRST_PEER else bundle.members[::-1]
+    members = bundle.members[::-1] if case.deciding_peer else bundle.members
     return replace(bundle, members=members, uses_either_peer=True)
 
 

@@ -5,7 +5,8 @@ Option names and defaults follow the Linux kernel (Documentation/networking/bond
 """
 
 import re
-from enum import Enum, StrEnum, auto
+from dataclasses import dataclass
+from enum import StrEnum
 from ipaddress import IPv4Address
 from typing import Self
 
@@ -41,25 +42,27 @@ class LacpRate(StrEnum):
     FAST = "fast"
 
 
-class BondCase(Enum):
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BondCase:
     """One behaviour of real bonds, where a scenario leaves several open. Only the review selects a case."""
 
-    USUAL = auto()
-    """LACP times out as late as possible, and an MLAG port carries only what both peers carry."""
-    EARLY_LACP = auto()
-    """LACP times out as early as possible, and a suspended bond recovers as soon as possible."""
-    LONG_SUSPENSION = auto()
-    """LACP times out as early as possible, and a suspended bond recovers as late as possible."""
-    EARLY_FIRST_MEMBER = auto()
-    """The first silent member of a bond times out as early as possible, and further members as late."""
-    EARLY_FURTHER_MEMBERS = auto()
-    """The first silent member of a bond times out as late as possible, and further members as early."""
-    LATE_MONITOR = auto()
-    """After all links of a static bond were down, the link monitor of one end needs a whole interval."""
-    FIRST_PEER = auto()
-    """An MLAG port carries what either peer carries. If the peers conflict, the first peer decides."""
-    SECOND_PEER = auto()
-    """Like ``FIRST_PEER``, but the port is simulated on the second peer, which decides."""
+    early_members: frozenset[int] | None = None
+    """The positions of the LACP members that react as early as possible. The others react as late.
+
+    If the value is None, a silent member is removed after the nominal timeout.
+    """
+    recovers_late: bool = False
+    """Whether the ``early_members`` rejoin as late as possible."""
+    has_late_monitor: bool = False
+    """Whether a link monitor needs a whole interval after all links of a static bond were down."""
+    deciding_peer: int | None = None
+    """The MLAG peer (0 or 1) that decides conflicts, in a port that carries what either peer carries.
+
+    If the value is None, the port carries only what both peers carry.
+    """
+
+
+USUAL_CASE = BondCase()
 
 
 class PrimaryReselect(StrEnum):
