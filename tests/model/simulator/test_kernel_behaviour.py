@@ -184,6 +184,13 @@ def test_message_that_crosses_a_returning_bond_is_an_assumption(
     [
         row("uplink of a bridge", "nodes: {src: {on: br}, rx: {on: br}}, bridges: {br: {bond: %s}}", IPV4),
         row("receiver of IPv6", "nodes: {src: {on: a}, rx: {bond: %s}}", IPV6),
+        row("guest receives IPv6", "nodes: {src: {on: a}, rx: {on: br}}, bridges: {br: {bond: %s}}", IPV6),
+        row(
+            "sender with a member on the bridge",
+            "nodes: {src: {bond: {mode: active-backup, on: [br, a]}}, rx: {on: a}}, "
+            "bridges: {br: {bond: %s}}",
+            IPV4,
+        ),
     ],
 )
 def test_model_declines_multicast_that_balance_alb_disturbs(devices, stream):
@@ -195,6 +202,20 @@ def test_model_declines_multicast_that_balance_alb_disturbs(devices, stream):
     """)
     assert outcome.status is None
     assert "--backend virtual" in str(outcome.error)
+
+
+def test_model_predicts_ipv4_multicast_that_a_balance_alb_bridge_only_receives():
+    outcome = predicted(f"""
+        scenario: A reduced case
+        network:
+          switches: {{a: {{profile: unmanaged}}}}
+          bridges: {{br: {{bond: {{mode: balance-alb, on: [a, a]}}}}}}
+          nodes: {{src: {{on: a}}, rx: {{on: br}}}}
+        traffic: {{feed: {{{IPV4}, senders: src, receivers: rx}}}}
+        expect: [{{deliver: feed, result: all, duplicates: 0}}]
+        duration: 20s
+    """)
+    assert outcome.status is Status.PASSED
 
 
 @pytest.mark.parametrize(("setting", "expected"), [("", {"host-setting"}), ("rp_filter: 0", set())])

@@ -7,7 +7,7 @@ from _mcast.net.protocols.bridge_table import MAX_BRIDGE_SOURCES
 from _mcast.net.protocols.firewall.packet import LOOPBACK
 from _mcast.net.wire.membership import Address
 from _mcast.plan.snooping_settings import snooping_configurations
-from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, Plan, PlanHost
+from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, Plan, PlanHost, PlanStream
 from _mcast.scenario.sections.bonds import BondMode
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 lazy from . import router_firewalls
@@ -140,7 +140,7 @@ def _balanced_multicast(plan: Plan) -> Iterator[str]:
     affected: set[str] = set()
     for stream in plan.streams:
         if stream.cast is Cast.MULTICAST:
-            affected.update(switch.name for switch in plan.switches)
+            affected.update(switch.name for switch in plan.switches if _may_send(plan, switch.name, stream))
             affected.update(stream.receivers if stream.group.version == 6 else ())
     for bond in plan.bonds:
         if bond.options.mode == BondMode.BALANCE_ALB and bond.end.device in affected:
@@ -148,6 +148,14 @@ def _balanced_multicast(plan: Plan) -> Iterator[str]:
                 f"{bond.owner}: the model cannot predict which member of a balance-alb bond sends multicast; "
                 "run the scenario in a lab with --backend virtual"
             )
+
+
+def _may_send(plan: Plan, bridge: str, stream: PlanStream) -> bool:
+    """Return whether a bridge can send a stream, or MLD for it, over its bond. IGMP is not balanced."""
+    if stream.group.version == 6 or plan.states or plan.routes or plan.vxlans:
+        return True
+    links = sum(bridge in {link.a[0], link.b[0]} for link in plan.links)  # a guest's bond adds a link
+    return links > 1 or any(plan.host(sender).switch == bridge for sender in stream.senders)
 
 
 def _firewalls(plan: Plan) -> Iterator[str]:
