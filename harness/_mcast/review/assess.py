@@ -74,4 +74,4 @@ def assess_so_far(
         *find_excess_losses(outcome, history, prediction),
     )
     outcome = replace(outcome, review=Review(doubts=doubts))
-    return outcome if variations is None else with_failing_run(outcome, prediction, variations)
+    return outcome if variations is None else with_failing_run(outcome, history, prediction, variations)

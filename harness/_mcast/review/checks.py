@@ -65,7 +65,7 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
         if variant.role is VariantRole.FIX:
             review = replace(review, outages=describe_outages(history))
         return with_failing_run(
-            replace(outcome, review=review), prediction, Variations(variant, outcome.plan)
+            replace(outcome, review=review), history, prediction, Variations(variant, outcome.plan)
         )
     except KeyboardInterrupt:
         return outcome.as_interrupted()

@@ -33,15 +33,17 @@ def reproduce(outcome: Outcome, records: Sequence[Record]) -> Prediction | None:
     return prediction if prediction.outcome.status is Status.PASSED else None
 
 
-def with_failing_run(outcome: Outcome, prediction: Prediction | None, variations: Variations) -> Outcome:
+def with_failing_run(
+    outcome: Outcome, history: History, prediction: Prediction | None, variations: Variations
+) -> Outcome:
     """Add the first counterexample that another default or seed provides. Raises KeyboardInterrupt.
 
     Nothing is tried if the pass is already withheld.
     """
-    if outcome.counterexamples or outcome.review.refutes_fix or not is_predictable(outcome):
+    if outcome.counterexamples or outcome.review.refutes_fix:
         return outcome
     found: dict[object, Assumption] = {}
-    for finding in _find_failing_runs(outcome, prediction, variations):
+    for finding in _find_failing_runs(outcome, history, prediction, variations):
         shown = finding if variations.planner is None else without_command(finding)
         found.setdefault((finding.code, subjects_of(finding)), shown)
         if unaccepted((finding,), outcome.plan.accepted):
@@ -50,10 +52,10 @@ def with_failing_run(outcome: Outcome, prediction: Prediction | None, variations
 
 
 def _find_failing_runs(
-    outcome: Outcome, prediction: Prediction | None, variations: Variations
+    outcome: Outcome, observed: History, prediction: Prediction | None, variations: Variations
 ) -> Iterator[Assumption]:
-    if prediction is None:  # the model has not reproduced the pass of a lab
-        yield from find_omitted_stp_effects(outcome.plan)
+    if prediction is None or not is_predictable(outcome):  # the model cannot reproduce the lab
+        yield from find_omitted_stp_effects(outcome.plan, observed)
         return
     history = History(prediction.records, outcome.plan)
     yield from find_failing_defaults(outcome, history, variations)

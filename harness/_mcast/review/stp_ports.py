@@ -2,33 +2,92 @@
 
 With a computed spanning tree, a lab drops all frames until a port forwards. A real bridge already sends
 queries and snoops before that, and restarts its queries with each BPDU. Only the model has these effects.
+It cannot run the user's programs, so streams replace the multicast that the lab has seen between them.
 """
 
 from collections.abc import Iterator
 from dataclasses import replace
+from ipaddress import ip_address
 
+from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.predict import predict_or_interrupt
-from _mcast.plan.types.model import Plan
+from _mcast.plan.types.model import Cast, ExpectProgram, Plan, PlanStream
 from _mcast.verdict.counterexamples import as_counterexample
 from .variations import failed_expectations
 
 _REASON = (
-    "this expectation fails if a Linux bridge sends queries and snoops as its STP does, which a lab with a "
-    'computed spanning tree omits; use the model, or set "spanning_tree: {native: on}"'
+    "{} if a Linux bridge sends queries and snoops as its STP does, which a lab with a computed spanning "
+    'tree omits; set "spanning_tree: {{native: on}}"'
 )
+_PERIOD_S, _SIZE = 0.1, 64
+"""The period and the size in bytes of the datagrams that replace those of a program."""
 
 
-def find_omitted_stp_effects(plan: Plan) -> Iterator[Assumption]:
-    """Yield a counterexample if the model passes only without these effects. Raises KeyboardInterrupt."""
+def omits_stp(plan: Plan) -> bool:
+    """Return whether a lab has a Linux bridge whose STP is only computed."""
+    return not plan.native_trees and _without_stp(plan) != plan
+
+
+def find_omitted_stp_effects(plan: Plan, history: History) -> Iterator[Assumption]:
+    """Yield a counterexample if these effects fail a pass, or change what the programs receive.
+
+    A Python test has no expectations, and can check any stream. Raises KeyboardInterrupt.
+    """
+    if not omits_stp(plan):
+        return
+    observed = tuple(_program_streams(history))
+    expectations = tuple(item for item in plan.expectations if not isinstance(item, ExpectProgram))
+    modelled = replace(plan, programs=(), streams=(*plan.streams, *observed), expectations=expectations)
+    like_lab = predict_or_interrupt(_without_stp(modelled))
+    if like_lab.outcome.error or any(item.status is not Status.PASSED for item in like_lab.outcome.verdicts):
+        return
+    real = predict_or_interrupt(modelled)
+    for expectation in failed_expectations(real.outcome):
+        yield _report(plan, "this expectation fails", expectation.where.line)
+    first, second = History(like_lab.records, modelled), History(real.records, modelled)
+    for stream in observed if plan.expectations else modelled.streams:
+        keys = ((stream.number, sender) for sender in stream.senders)
+        if any(first.flow(*key).heard != second.flow(*key).heard for key in keys):
+            yield _report(plan, f"the members of {stream.group} receive other datagrams")
+
+
+def _report(plan: Plan, effect: str, line: int = 0) -> Assumption:
+    code, reason = AssumptionCode.COMPUTED_TREE, _REASON.format(effect)
+    return as_counterexample(code.assumption(file=str(plan.file), line=line, reason=reason))
+
+
+def _without_stp(plan: Plan) -> Plan:
     switches = tuple(replace(switch, restart_delay=None) for switch in plan.switches)
-    like_lab = replace(plan, stp_bridges=(), switches=switches)
-    if plan.native_trees or like_lab == plan:
-        return
-    if predict_or_interrupt(like_lab).outcome.status is not Status.PASSED:
-        return
-    for expectation in failed_expectations(predict_or_interrupt(plan).outcome):
-        where = expectation.where
-        code = AssumptionCode.COMPUTED_TREE
-        yield as_counterexample(code.assumption(file=str(where.file), line=where.line, reason=_REASON))
+    return replace(plan, stp_bridges=(), switches=switches)
+
+
+def _program_streams(history: History) -> Iterator[PlanStream]:
+    """Yield a stream for each channel on which a program has sent to the programs of other nodes."""
+    logs = history.multicast
+    nodes = [(host, logs[host.owner]) for host in history.plan.nodes if host.owner in logs]
+    sent = [(host, flows) for host, log in nodes for flows in log.sent.values()]
+    for number, (sender, flows) in enumerate(sent, history.unused_stream_number):
+        seen, group = flows[0], ip_address(flows[0].group)
+        joins = ((host, sample.joined(seen.group)) for host, log in nodes for sample in log.samples)
+        members = dict.fromkeys(host.name for host, interfaces in joins if host.interface in interfaces)
+        is_planned = group.version == 4 or sender.address6 is not None  # or else there are no MLD queries
+        if members and is_planned and any(flow.interface == sender.interface for flow in flows):
+            yield PlanStream(
+                name=str(seen.channel),
+                number=number,
+                cast=Cast.MULTICAST,
+                group=group,
+                protocol=seen.protocol,
+                port=seen.port,
+                source_specific=False,
+                senders=(sender.name,),
+                receivers=tuple(members),
+                watchers=(),
+                period_s=_PERIOD_S,
+                size=_SIZE,
+                ttl=seen.ttl,
+                start_s=seen.first_s,
+                stop_s=flows[-1].at_s + _PERIOD_S,
+            )

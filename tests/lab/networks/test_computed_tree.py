@@ -1,10 +1,14 @@
 """A lab with a computed spanning tree gives no pass that depends on the STP of a Linux bridge."""
 
+import shutil
+import sys
+
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
-from multicast_harness import run_scenario
+from multicast_harness import open_lab, run_scenario
+from support.scenarios import feed
 
 pytestmark = pytest.mark.lab
 
@@ -34,3 +38,67 @@ def test_pass_is_withheld_only_if_it_needs_a_bridge_that_floods(tmp_path, from_s
 
     assert outcome.status is Status.PASSED
     assert {item.code for item in outcome.counterexamples} == codes
+
+
+NETWORK = """\
+scenario: Programs on a restarted bridge
+source: a test
+network:
+  ipv6: on
+  switches:
+    sw1: {profile: linux-bridge, stp: {mode: stp}}
+    sw2: {profile: linux-bridge, stp: {mode: stp}, querier: on}
+  nodes: {n: {count: 2, on: sw1}}
+  links: [[sw1, sw2]]
+  spanning_tree: {root: sw1}
+"""
+PROGRAMS = """\
+duration: 60s
+programs:
+  sender: {{on: n1, run: [{python}, -IS, feed.py, send, --interface, eth0, --group, "{group}"]}}
+  receiver: {{on: n2, run: [{python}, -IS, feed.py, bind, join, read, --group, "{group}"]}}
+timeline: [{timeline}]
+expect: [{{prints: receiver, line: got, from: 46s, until: 48s}}]
+"""
+RESTART = "{at: 15s, restart_switch: sw1}"
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("kernel")
+@pytest.mark.parametrize(
+    ("group", "timeline", "is_withheld"),
+    [
+        ("239.1.2.3", RESTART, True),
+        ("ff15::1", RESTART, False),
+        ("224.0.0.251", RESTART, False),
+        ("239.1.2.3", "", False),
+    ],
+)
+def test_pass_is_withheld_only_if_programs_would_receive_less(tmp_path, group, timeline, is_withheld):
+    shutil.copy(feed.__file__, tmp_path)
+    path = tmp_path / "programs.scenario.yaml"
+    programs = PROGRAMS.format(python=sys.executable, group=group, timeline=timeline)
+    path.write_text(NETWORK + programs, encoding="utf-8")
+    outcome = run_scenario(path, backend="virtual", folder=tmp_path, allow_programs=True)
+
+    assert outcome.status is Status.PASSED
+    codes = {item.code for item in outcome.counterexamples}
+    assert codes == ({AssumptionCode.COMPUTED_TREE} if is_withheld else set())
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("kernel")
+def test_python_test_is_withheld_once_its_programs_would_receive_less(tmp_path):
+    shutil.copy(feed.__file__, tmp_path)
+    path = tmp_path / "network.scenario.yaml"
+    path.write_text(NETWORK, encoding="utf-8")
+    with open_lab(path, backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
+        lab.nodes["n2"].start(sys.executable, "-IS", "feed.py", "bind", "join", "read")
+        lab.nodes["n1"].start(sys.executable, "-IS", "feed.py", "send")
+        lab.sleep(15)
+        assert not lab.counterexamples
+        lab.do(restart_switch="sw1")
+        lab.sleep(45)
+        (finding,) = lab.counterexamples
+        assert finding.code is AssumptionCode.COMPUTED_TREE
+        lab._session.raised.add(finding)  # the plugin would otherwise fail this test too
