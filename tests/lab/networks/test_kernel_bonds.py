@@ -194,3 +194,25 @@ def test_acl_of_an_mlag_peer_applies_only_while_its_member_is_up(tmp_path):
       - {deliver: data, by: unicast, senders: n1, from: 18s, result: none}
     """
     run_both(tmp_path, text, backend="virtual")
+
+
+def test_repaired_member_stays_unused_until_its_next_slow_lacpdu(tmp_path):
+    text = """\
+    scenario: the second member fails soon after the repair of the first
+    source: a test
+    duration: 60s
+    network:
+      switches: {sw: {profile: unmanaged}}
+      nodes:
+        n1: {bond: {mode: 802.3ad, on: [sw, sw], lacp_rate: fast}}
+        n2: {on: sw}
+    traffic: {data: {group: 239.1.1.1, senders: n2, receivers: n1, rate: 1/s}}
+    timeline:
+      - {at: 10s, silence: {between: [n1.eno1, sw]}}
+      - {at: 20s, restore: {between: [n1.eno1, sw]}}
+      - {at: 25s, link_down: n1.eno2}
+    expect:
+      - {deliver: data, from: 27s, until: 44s, result: none}
+      - {deliver: data, from: 52s, result: all}
+    """
+    run_both(tmp_path, text, backend="virtual")
