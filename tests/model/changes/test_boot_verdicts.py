@@ -30,6 +30,7 @@ from multicast_harness import check_change, rehearse
 from support.changes.booted_changes import CLOSED, FIX, RULES, write_cluster
 from support.scenarios.booted_sites import corosync_conf
 from support.scenarios.system_image import SYSTEM_IMAGE
+from support.tables import row
 
 FIXED = {"etc/rc.local": FIX}
 ROUTE = f"{scripts.ROUTE}default via 10.0.0.254"
@@ -42,6 +43,8 @@ KEYFILE = "etc/NetworkManager/system-connections/spare.nmconnection"
 PROFILE = "[connection]\nid=spare\ntype=ethernet\ninterface-name=eth7\n[ipv4]\nmethod=disabled\n"
 BOOT = {"boot": True, "allow_programs": True}
 OPEN = CLOSED.replace("COMMIT", "-A INPUT -p udp -j ACCEPT\n-A INPUT -p igmp -j ACCEPT\nCOMMIT")
+WITHOUT_LOOPBACK = OPEN.replace("-i lo -j ACCEPT", "-i lo -p udp -j DROP")
+WITHOUT_QUERIES = OPEN.replace("-p igmp", "-d 239.0.0.0/8 -p igmp")
 ADDRESSES = """\
 2: eth0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue state UP group default
     link/ether 02:00:00:00:00:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 0
@@ -337,12 +340,30 @@ def test_hosts_with_many_cards_can_be_booted(tmp_path):
 
 
 @pytest.mark.slow
-def test_script_that_drops_the_queries_does_not_pass_on_a_flooding_switch(tmp_path, lab):
-    lab.rules = OPEN.replace("-p igmp", "-d 239.0.0.0/8 -p igmp")
+def test_script_that_drops_the_queries_fails_on_a_flooding_switch(tmp_path, lab):
+    lab.rules = WITHOUT_QUERIES
     old = write_cluster(tmp_path / "old", {}, transport="udp")
     report = check_change(old, write_cluster(tmp_path / "new", FIXED, transport="udp"), **BOOT)
-    assert report.exit_code is ExitCode.UNVERIFIED
-    assert [need.latest.name for need in report.needs if need.is_faulty] == ["memberships"]
+    assert report.exit_code is ExitCode.FAILED
+    assert [need.latest.name for need in report.failed_needs] == ["memberships"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("need", "transport", "listed", "file"),
+    [
+        row("own token, rule file", "own-token", "udpu", WITHOUT_LOOPBACK, WITHOUT_LOOPBACK),
+        row("own token, script", "own-token", "udpu", WITHOUT_LOOPBACK, None),
+        row("own token, script after a rule file", "own-token", "udpu", WITHOUT_LOOPBACK, OPEN),
+        row("queries, script", "memberships", "udp", WITHOUT_QUERIES, None),
+        row("queries, script after a rule file", "memberships", "udp", WITHOUT_QUERIES, OPEN),
+    ],
+)
+def test_rule_that_keeps_a_need_broken_fails(tmp_path, lab, need, transport, listed, file):
+    lab.broken, lab.old_rules, lab.rules = (), listed, listed
+    old = write_cluster(tmp_path / "old", {RULES: file}, transport=transport)
+    new = write_cluster(tmp_path / "new", {RULES: file} | FIXED, transport=transport)
+    assert [each.latest.name for each in check_change(old, new, **BOOT).failed_needs] == [need]
 
 
 @pytest.mark.slow

@@ -51,16 +51,16 @@ def with_listed_state(
     listed = ChangeCheck(old, new, fencing=old.options.fencing, needs=options).run(Batch(), lambda *_: None)
     assert result.needs is not None
     assert listed.needs is not None
-    needs = _combine_needs(
-        result.needs.changes, listed.needs.changes, measurement.summary.measured, overrules=overrules
-    )
+    of_listings = [_with_old_rule_counted(need) for need in listed.needs.changes]
+    measured = measurement.summary.measured
+    needs = _combine_needs(result.needs.changes, of_listings, measured, overrules=overrules)
 
     # The second check repeats the question about flooding if it still applies.
     doubts = [doubt for doubt in result.unverified if not (overrules and _is_about_flooding(doubt))]
     known = {doubt.reason for doubt in doubts}
     known.update(rejection.reason for rejection in result.rejections)
     known.update(loss.reason for loss in result.losses)
-    unused = {str(need) for need in listed.needs.changes if need not in needs}
+    unused = {str(need) for need in of_listings if need not in needs}
     given = {member.name for member in (*old.given, *new.given)}
     cluster_file = cluster_file_name(old, new)
     unloaded = _unloaded_filters(old, new)
@@ -145,6 +145,17 @@ def _is_measured(doubt: Unverified, cluster_file: str, tested: Collection[tuple[
     return doubt == Unverified(file=cluster_file, reason=doubt.reason)  # It has no code and no remedy.
 
 
+def _with_old_rule_counted(need: NeedChange) -> NeedChange:
+    """Let an old fault fail the check if a rule causes it, because no routing daemon explains that fault."""
+    if need.after is None or not _is_broken_by_rule(need):
+        return need
+    return replace(need, after=replace(need.after, tolerates_old_faults=False))
+
+
+def _is_broken_by_rule(need: NeedChange) -> bool:
+    return need.is_faulty and need.latest.place is not None
+
+
 def _combine_needs(
     predicted: Sequence[NeedChange], listed: Sequence[NeedChange], measured: Sequence[str], *, overrules: bool
 ) -> tuple[NeedChange, ...]:
@@ -162,7 +173,8 @@ def _combine_needs(
         elif name in measured:  # A probe shows everything except for a loss of redundancy.
             is_decisive = need.latest.health is Health.DEGRADED and (overrules or not needs[name].is_faulty)
         else:
-            is_decisive = need.is_worse and need.latest.is_worse_than(needs[name].after)
+            is_relevant = need.is_worse or _is_broken_by_rule(need)
+            is_decisive = is_relevant and need.latest.is_worse_than(needs[name].after)
         if is_decisive:
             needs[name] = need
     return tuple(needs.values())
