@@ -15,7 +15,6 @@ from _mcast.verdict.counterexamples import as_counterexample
 from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
 from ..ingest.bundles import InputFileError
 from ..ingest.cluster_inputs.config_copies import choose_cluster
-from ..ingest.draft.firewall.node_rules import stream_doubts
 from ..ingest.draft.measured_profiles import assign_profiles, split_option
 from ..ingest.draft.model import Draft
 from ..ingest.draft.omitted_links import omitted_links
@@ -30,7 +29,7 @@ from ..site_options import NO_OPTIONS, SiteOptions
 from .site_options import parse_site_options
 lazy from ..changes.needs.catalogue import NeedKind, corosync_needs
 lazy from ..changes.needs.cluster_versions import NoClusterError
-lazy from ..changes.needs.filters.omitted_rules import omitted_rules
+lazy from ..changes.needs.filters.omitted_rules import omitted_rules, omitted_stream_rules
 lazy from ..changes.needs.versions import resolve_versions
 
 
@@ -130,7 +129,7 @@ def _find_omitted_rules(draft: Draft, site: Site) -> Iterator[Assumption]:
     with suppress(NoClusterError):
         state = resolve_versions([site, site]).states[0] if draft.cluster else None
     if state is None:
-        yield from stream_doubts(site.evidence.rules)
+        yield from omitted_stream_rules(site, draft)
         return
     yield from omitted_rules(site, state)
     if any(need.faults for need in corosync_needs(state) if need.kind is NeedKind.LINK):

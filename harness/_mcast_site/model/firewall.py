@@ -39,6 +39,12 @@ _SAVED_LINE = re.compile(r"(?:\[\d+:\d+\] )?(-A |-P |:)(\S+)")
 _FREE_TEXT = re.compile(r'"(?:[^"\\]|\\.)*"|(?<!\S)#.*|(?:--|(?<!-m )(?<!\S))comment [^\s"]+')
 """Matches a string or a comment."""
 _HOOK = re.compile(r"type \w+ hook (\w+)")
+_FROM_EBTABLES = {"-j": "-j", "--ip-src": "-s", "--ip-dst": "-d"} | {
+    f"--{family}-{name}": option
+    for family in ("ip", "ip6")
+    for name, option in (("proto", "-p"), ("sport", "--sport"), ("dport", "--dport"))
+}
+"""The options of ebtables that are parsed, with their equivalents in iptables."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -210,8 +216,8 @@ class RuleLine:
     def parsed(self) -> tuple[FirewallRule, ...]:
         """The parsed rule, with one item for each action. Named sets count as unknown matches.
 
-        A line that cannot be parsed has the action UNKNOWN. Of an ebtables rule, only the IP protocol and
-        the target are parsed.
+        A line that cannot be parsed has the action UNKNOWN. Of an ebtables rule, only the IP protocol, the
+        ports, the IPv4 addresses and the target are parsed.
         """
         if not self.is_rule:
             drops = re.search(r" DROP\b|policy drop", self.text)
@@ -223,8 +229,8 @@ class RuleLine:
         else:
             tool, table, text = self.tool.partition("-")[0], self.table, self.bare
             if self.family == "bridge":
-                options = re.findall(r"(?<!!) (?:--ip6?(-p)roto|(-j)) (?!CONTINUE\b|!)(\S+)", text)
-                kept = (f"{protocol or jump} {value}" for protocol, jump, value in options)
+                options = re.findall(r"(?<!!) (-[-\w]+) (?!CONTINUE\b|[-!])(\S+)", text)
+                kept = (f"{_FROM_EBTABLES[key]} {value}" for key, value in options if key in _FROM_EBTABLES)
                 tool, table, text = "iptables", "filter", " ".join(("-A", self.chain, *kept))
             chains = iptables_tables(tool, [f"*{table}", text]).get((FAMILIES[tool], table), {})
             rules = chains[self.chain].rules if self.chain in chains else ()

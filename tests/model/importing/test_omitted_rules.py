@@ -1,20 +1,20 @@
-"""A firewall rule that an imported scenario omits withholds the pass only if it may affect corosync."""
+"""A firewall rule that an imported scenario omits withholds the pass only if it may affect its traffic."""
 
 import shutil
 
 import pytest
 
 from _mcast.errors import ExitCode
-from multicast_harness import check_change
+from multicast_harness import check_change, rehearse
 from support.properties.answers import mcast
 from support.sites.collected_sites import write_site
-from support.sites.editing import Files
+from support.sites.editing import Files, sub, write
 from support.sites.layouts import LAYOUTS
 from support.tables import row
 
 pytestmark = pytest.mark.slow
 PASSED, UNVERIFIED = ExitCode.PASSED, ExitCode.UNVERIFIED
-KNET, QDEVICE, MULTICAST = "lacp-mikrotik", "qdevice-netgear", "pve5-multicast"
+KNET, QDEVICE, MULTICAST, CEPH = "lacp-mikrotik", "qdevice-netgear", "pve5-multicast", "mesh-broadcast"
 RULES = "pve1/rules.txt"
 
 
@@ -55,6 +55,35 @@ def set_rule(port):
     return iptables("filter", f"-A OUTPUT -p tcp --dport {port} -m set --match-set blocked dst -j DROP")
 
 
+def proxmox_drop(rule):
+    return proxmox(f"[RULES]\n{rule}\n")
+
+
+def tcp_drop(match):
+    return nft("netdev", 'ingress device "enp1s0f0"', f"{match} drop")
+
+
+def ebtables_tcp_drop(match):
+    return ebtables("filter", ":INPUT ACCEPT", f"-A INPUT -p IPv4 {match} -j DROP")
+
+
+def set_jump(port, verdict):
+    jump = f"-A OUTPUT -p tcp --dport {port} -m set --match-set blocked dst -j logged"
+    imported = "-A INPUT -p udp --dport 53 -j DROP", "-A logged -j LOG", f"-A logged -j {verdict}"
+    return iptables("filter", ":logged - [0:0]", jump, *imported)
+
+
+LISTED_SET = (
+    RULES,
+    (
+        "Chain INPUT (policy ACCEPT)\ntarget     prot opt source               destination\n"
+        "DROP       tcp  --  0.0.0.0/0            0.0.0.0/0            tcp dpt:25\n"
+        "DROP       udp  --  0.0.0.0/0            0.0.0.0/0            udp dpt:53\n"
+        "DROP       all  --  0.0.0.0/0            0.0.0.0/0            match-set blocked src\n"
+    ),
+)
+
+
 def write_layout(folder, layout, file):
     site = Files(shutil.copytree(LAYOUTS / layout, folder))
     site.write(*file)
@@ -82,6 +111,11 @@ def marked_rules(scenario):
         row("guest network", KNET, iptables("nat", "-A POSTROUTING -s 10.9.0.0/24 -j MASQUERADE"), False),
         row("set for the quorum device", QDEVICE, set_rule(5403), True),
         row("set for SSH", QDEVICE, set_rule(22), False),
+        row("set jumps to a drop", QDEVICE, set_jump(5403, "DROP"), True),
+        row("set jumps to a log", QDEVICE, set_jump(5403, "RETURN"), False),
+        row("set for SSH jumps to a drop", QDEVICE, set_jump(22, "DROP"), False),
+        row("set in iptables -L", KNET, LISTED_SET, True),
+        row("netdev drops SSH", KNET, tcp_drop("tcp dport 22"), False),
         row("Proxmox VE drops corosync", KNET, proxmox("[RULES]\nOUT DROP -p udp\n"), True),
         row("Proxmox VE defaults", KNET, proxmox("[IPSET management]\n192.0.2.0/24\n"), False),
         row("Proxmox VE defaults with multicast", MULTICAST, proxmox(""), False),
@@ -113,10 +147,27 @@ def test_omitted_rule_is_marked_if_the_ring_names_are_unresolved(tmp_path, file,
 
 @pytest.mark.parametrize(
     ("file", "withholds"),
-    [(DNAT, True), (EBTABLES_DROP, True), (DOCKER, False), (LIBVIRT, False), (CUSTOM_PORT_DROP, False)],
+    [
+        row("DNAT", DNAT, True),
+        row("ebtables", EBTABLES_DROP, True),
+        row("Docker", DOCKER, False),
+        row("chain of a guest", LIBVIRT, False),
+        row("another port", CUSTOM_PORT_DROP, False),
+        row("Proxmox VE defaults", proxmox(""), False),
+        row("Proxmox VE drops UDP", proxmox_drop("IN DROP -p udp"), True),
+        row("Proxmox VE drops sent UDP", proxmox_drop("OUT DROP -p udp"), True),
+        row("Proxmox VE drops DNS", proxmox_drop("IN DROP -p udp -dport 53"), False),
+        row("cluster interface", proxmox_drop("IN DROP -i vmbr0"), True),
+        row("another interface", proxmox_drop("IN DROP -i vmbr1"), False),
+        row("Proxmox VE is off", (proxmox("")[0], "[OPTIONS]\nenable: 0\n[RULES]\nIN DROP\n"), False),
+        row("peer in the blacklist", proxmox("[IPSET blacklist]\n10.49.20.12\n"), True),
+        row("other host in the blacklist", proxmox("[IPSET blacklist]\n198.51.100.7\n"), False),
+        row("set for SSH", set_rule(22), False),
+        row("set in iptables -L", LISTED_SET, True),
+    ],
 )
 def test_omitted_rule_is_marked_without_a_cluster_configuration(tmp_path, file, withholds):
-    site = write_layout(tmp_path / "site", KNET, file)
+    site = write_layout(tmp_path / "site", MULTICAST, file)
     for path in site.folder.rglob("corosync.conf"):
         path.unlink()
 
@@ -131,6 +182,37 @@ def test_omitted_rule_withholds_a_prediction_and_the_fix_of_another_fault(tmp_pa
     (tmp_path / "a.scenario.yaml").unlink()
     site.write("pve3/rules.txt", iptables("filter", "-A OUTPUT -p udp -j DROP")[1])
     assert mcast("fix", import_site(site.folder), "--jobs=1").exit_code == exit_code
+
+
+@pytest.mark.parametrize(("port", "exit_code"), [(5405, UNVERIFIED), (53, PASSED)])
+@pytest.mark.parametrize(
+    "add_fault",
+    [
+        row("VLAN", sub("crs.rsc", "bond-pve1,(.* vlan-ids=10)$", r"\1")),
+        row("imported rule", write(*iptables("filter", "-A OUTPUT -p udp -j DROP"))),
+    ],
+)
+def test_rule_behind_the_fault_of_its_node_withholds_the_fix(tmp_path, add_fault, port, exit_code):
+    site = write_layout(tmp_path / "site", KNET, proxmox(""))
+    site.write("pve1/etc/pve/local/host.fw", f"[RULES]\nOUT DROP -p udp -dport {port}\n")
+    add_fault(site)
+
+    assert mcast("fix", import_site(site.folder), "--jobs=1").exit_code == exit_code
+
+
+@pytest.mark.parametrize(("port", "withholds"), [(5403, True), (22, False)])
+@pytest.mark.parametrize(
+    "add_fault",
+    [
+        row("port", sub("office.cfg", "^description 'pve1 eno1'$", r"\g<0>\nshutdown")),
+        row("imported rule", sub(RULES, r"^\*filter$", r"\g<0>\n-A OUTPUT -d 192.168.44.5 -j DROP")),
+    ],
+)
+def test_set_is_marked_behind_the_fault_of_its_node(tmp_path, add_fault, port, withholds):
+    site = write_layout(tmp_path / "site", QDEVICE, set_rule(port))
+    add_fault(site)
+
+    assert len(marked_rules(import_site(site.folder))) == withholds
 
 
 @pytest.mark.parametrize(
@@ -157,6 +239,46 @@ def test_cluster_behind_a_link_layer_rule_is_not_called_healthy(tmp_path, file, 
     site = write_layout(tmp_path / "site", KNET, file).folder
 
     assert check_change(site, site, require_healthy=require_healthy, lab=False).status == status
+
+
+@pytest.mark.parametrize(
+    ("layout", "file", "status"),
+    [
+        row("SSH", KNET, tcp_drop("tcp dport 22"), "unverified"),
+        row("replies of SSH", KNET, tcp_drop("tcp sport 22"), "unverified"),
+        row("Ceph", CEPH, tcp_drop("tcp dport 6800-7300"), "unverified"),
+        row("no Ceph", KNET, tcp_drop("tcp dport 6800-7300"), "passed"),
+        row("SSH of a node", KNET, tcp_drop("ip saddr 10.44.10.12 tcp dport 22"), "unverified"),
+        row("SSH of other hosts", KNET, tcp_drop("ip saddr != 10.44.10.0/24 tcp dport 22"), "passed"),
+        row("UDP port 22", KNET, tcp_drop("udp dport 22"), "passed"),
+        row("SYN", KNET, tcp_drop("tcp flags syn"), "unverified"),
+        row("invalid flags", KNET, tcp_drop("tcp flags & (fin | syn) == fin | syn"), "passed"),
+        row("ebtables SSH", KNET, ebtables_tcp_drop("--ip-proto tcp --ip-dport 22"), "unverified"),
+        row("ebtables SMTP", KNET, ebtables_tcp_drop("--ip-proto tcp --ip-dport 25"), "passed"),
+        row("ebtables except SMTP", KNET, ebtables_tcp_drop("--ip-proto tcp --ip-dport ! 25"), "unverified"),
+        row("ebtables other host", KNET, ebtables_tcp_drop("--ip-src 192.0.2.7 --ip-proto tcp"), "passed"),
+    ],
+)
+def test_link_layer_rule_is_doubted_if_it_may_match_a_service(tmp_path, layout, file, status):
+    site = write_layout(tmp_path / "site", layout, file).folder
+
+    assert check_change(site, site, require_healthy=True, lab=False).status == status
+
+
+@pytest.mark.parametrize("options", [{}, {"require_healthy": True, "ignore_needs": ["ssh"]}])
+def test_link_layer_rule_for_an_old_or_ignored_service_is_no_doubt(tmp_path, options):
+    site = write_layout(tmp_path / "site", KNET, tcp_drop("tcp dport 22")).folder
+
+    assert check_change(site, site, lab=False, **options).status == "passed"
+
+
+def test_rehearsal_doubts_a_link_layer_rule_that_drops_ssh(tmp_path):
+    old, new = (write_layout(tmp_path / name, KNET, tcp_drop("tcp dport 22")) for name in ("old", "new"))
+    new.substitute("corosync.conf", "config_version: 3", "config_version: 4\n  token: 5000")
+
+    doubts = rehearse(old.folder, new.folder, lab=False).open_doubts
+
+    assert [doubt.line for doubt in doubts if doubt.file.endswith(RULES)] == [4]
 
 
 def test_move_to_a_port_that_a_link_layer_rule_drops_is_doubted(tmp_path):

@@ -20,6 +20,9 @@ from .packet_sizes import MtuLimit, size_outcome
 from .packets import SMALL_PACKET, denies_addresses, denies_packet, describe_packet, first_packet, reply_to
 from .switching import AccessList, ActivePort, Switching, outer_tag
 
+type _Ends = tuple[str, str]
+"""The interfaces on which a packet leaves its sender and reaches its receiver."""
+
 
 class _Undeliverable(Exception):  # noqa: N818  a result rather than an error
     def __init__(
@@ -41,7 +44,7 @@ class _Path:
     """
 
     source: Address
-    interfaces: tuple[str, str]
+    interfaces: _Ends
     ports: tuple[ActivePort, ...]
     limits: tuple[MtuLimit, ...]
     weakness: str
@@ -105,6 +108,23 @@ class Tracer:
             return failure.outcome
         return ConnectionOutcome()
 
+    def evaluate_firewalls(self, connection: Connection) -> ConnectionOutcome:
+        """Return whether the firewalls at both ends pass a connection, even if no path connects them."""
+        sender, receiver = self._hosts[connection.sender], self._hosts[connection.receiver]
+        hop = sender.next_hop(connection.destination)
+        source = connection.source or (hop.source if hop else None)
+        if source is None:
+            return ConnectionOutcome(Health.UNKNOWN, f"{sender.name} has no route to the destination")
+        interfaces = "", ""
+        if hop is not None and receiver.find(connection.destination):
+            arrival = self._arrival_interface(sender, hop.interface, receiver, connection.destination)
+            interfaces = hop.interface, arrival
+        try:
+            self._check_ends(connection, first_packet(connection, source), interfaces, interfaces[::-1])
+        except _Undeliverable as failure:
+            return failure.outcome
+        return ConnectionOutcome()
+
     def uniqueness(self, host: Host, address: Address) -> ConnectionOutcome:
         """Return whether a host is the only device that has an address."""
         try:
@@ -151,29 +171,17 @@ class Tracer:
 
     def _evaluate(self, connection: Connection, forward_path: _Path, return_path: _Path) -> ConnectionOutcome:
         """Evaluate a connection on its paths. Raise _Undeliverable if even a small packet does not arrive."""
-        sender, receiver = connection.sender, connection.receiver
         request = first_packet(connection, forward_path.source)
         _check_access_lists(forward_path, request)
         if connection.group is not None:  # Multicast gets no reply.
-            self._check_both_sizes(connection, forward_path, [request])
+            self._check_ends(connection, request, forward_path.interfaces, return_path.interfaces)
             outcome = _size_outcome(connection, forward_path)
             return with_nat(outcome, connection, self._hosts, self._firewall)
 
-        reply = reply_to(request)
-        _check_access_lists(return_path, reply)
-        variants = [request]
-        if connection.is_symmetric:
-            variants.append(replace(request, state=ConntrackState.ESTABLISHED))
-        self._check_both_sizes(connection, forward_path, variants)
-        # A client of a UDP service awaits a reply. Corosync and tunnels send one way, from a fixed address.
-        if connection.protocol == TCP or (connection.protocol == UDP and connection.source is None):
-            self._check_firewalls(receiver, sender, return_path, [reply])
-            self._check_firewalls(
-                sender, receiver, forward_path, [replace(request, state=ConntrackState.ESTABLISHED)]
-            )
-
+        _check_access_lists(return_path, reply_to(request))
+        self._check_ends(connection, request, forward_path.interfaces, return_path.interfaces)
         worse = _unfiltered_outcome(connection, forward_path, return_path)
-        if connection.is_symmetric and self._drops_request(receiver, forward_path, request):
+        if connection.is_symmetric and self._drops_request(connection.receiver, forward_path, request):
             worse = replace(worse, needs_tracking=True)
         return with_nat(worse, connection, self._hosts, self._firewall)
 
@@ -190,16 +198,24 @@ class Tracer:
         decision = firewall.decide(Direction.IN, replace(request, interface=arrival_interface))
         return decision.passes is False
 
-    def _check_both_sizes(self, connection: Connection, path: _Path, packets: Sequence[Packet]) -> None:
-        """Like ``_check_firewalls``, but also for the largest datagram of a connection."""
-        self._check_firewalls(connection.sender, connection.receiver, path, packets)
+    def _check_ends(self, connection: Connection, request: Packet, forward: _Ends, backward: _Ends) -> None:
+        """Require that the firewalls at both ends pass the requests, the largest datagram and the replies."""
+        sender, receiver = connection.sender, connection.receiver
+        is_unicast, established = connection.group is None, replace(request, state=ConntrackState.ESTABLISHED)
+        variants = [request, established] if is_unicast and connection.is_symmetric else [request]
+        self._check_firewalls(sender, receiver, forward, variants)
         if connection.protocol == UDP and connection.size > SMALL_PACKET:
-            large = [replace(packet, size=connection.size) for packet in packets]
-            self._check_firewalls(connection.sender, connection.receiver, path, large)
+            large = [replace(packet, size=connection.size) for packet in variants]
+            self._check_firewalls(sender, receiver, forward, large)
+        # A client of a UDP service awaits a reply. Corosync and tunnels send one way, from a fixed address.
+        has_reply = connection.protocol == TCP or (connection.protocol == UDP and connection.source is None)
+        if is_unicast and has_reply:
+            self._check_firewalls(receiver, sender, backward, [reply_to(request)])
+            self._check_firewalls(sender, receiver, forward, [established])
 
-    def _check_firewalls(self, sender: str, receiver: str, path: _Path, packets: Sequence[Packet]) -> None:
+    def _check_firewalls(self, sender: str, receiver: str, ends: _Ends, packets: Sequence[Packet]) -> None:
         """Require that the sender passes the first packet, and the receiver passes any of the packets."""
-        departure_interface, arrival_interface = path.interfaces
+        departure_interface, arrival_interface = ends
         self._check_firewall(sender, Direction.OUT, departure_interface, packets[:1])
         self._check_firewall(receiver, Direction.IN, arrival_interface, packets)
 

@@ -21,6 +21,7 @@ _NUMBER = re.compile(r"[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|0[xo][\da-f]+|\.in
 _WHOLE_NUMBER = re.compile(r"0|[1-9][0-9]{0,9}")
 _TABLES = frozenset({"vlans", "ports", "acls"})
 _WIDTH = 120
+STREAM_GROUP = "239.192.3.20"
 _TRAFFIC = "totem"
 _FAILOVER_AT = "300s"
 _OTHER_FAILOVERS_AT = "570s"
@@ -261,7 +262,7 @@ def _traffic(draft: Draft) -> Iterator[str]:
     links = failover_links(draft)
     yield "traffic:"
     if not draft.cluster:
-        yield f"  {_TRAFFIC}: {{group: 239.192.3.20}}"
+        yield f"  {_TRAFFIC}: {{group: {STREAM_GROUP}}}"
         yield from _timeline(links)
         yield "expect:"
         yield from _stream_expectations(len(links))

@@ -1,6 +1,7 @@
 """Compile the firewall of a node from the files and listings of all its tools."""
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import lru_cache, partial
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
@@ -39,17 +40,20 @@ def compile_node_firewall(
     cluster: ClusterConfig | None,
     management: IPv4Interface | IPv6Interface | None,
     may_have_host_file: bool = False,
+    assumes_multicast: bool = False,
 ) -> NodeFirewall:
     """Return the firewall of a node. ``shared`` and ``own`` may come from different sites.
 
     ``management`` is the address to which the node's name resolves. ``may_have_host_file`` is true if the
-    input may lack the node's host.fw. Equal input returns the same object.
+    input may lack the node's host.fw. ``assumes_multicast`` gives an unknown cluster the default rules for
+    corosync's multicast. Equal input returns the same object.
     """
     if own is not None and own.replaces_shared:
         shared = None
     facts = None
     if shared is not None or (own is not None and own.proxmox is not None):
         facts = _proxmox_node(node, cluster, management)
+        facts = replace(facts, uses_multicast=True) if assumes_multicast else facts
     zones = profile_zones(host)
     addresses = None
     if host is not None:

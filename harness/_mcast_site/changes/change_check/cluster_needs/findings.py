@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 from _mcast.assumptions import Assumption, AssumptionCode
@@ -11,9 +12,10 @@ from _mcast_site.changes.needs.end_state.host_behaviour import reload_assumption
 from _mcast_site.changes.needs.end_state.limits import limit_assumptions
 from _mcast_site.changes.needs.end_state.results import gateway_need, subnet_routes
 from _mcast_site.changes.needs.end_state.subnets import configured_nodes
-from _mcast_site.changes.needs.filters.omitted_rules import link_layer_rules
+from _mcast_site.changes.needs.filters.omitted_rules import corosync_traffic, needed_traffic
 from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
 from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
+from _mcast_site.ingest.draft.firewall.node_rules import link_layer_doubts
 from _mcast_site.ingest.load import Site
 from ..hosts.alternative_names import alternative_name_assumptions
 from ..line_diff import FaultyLine, SettingChange, ToolDependence, UninstalledFile, Unverified
@@ -190,12 +192,13 @@ def _with_gateway_code(finding: ReplacedGateway, needs: NeedsCheck) -> Finding:
 def _link_layer_doubts(needs: NeedsCheck, new: Site) -> Iterator[Unverified]:
     """Yield the unevaluated rules that only NEW may match, or all that it may match if it must be healthy."""
     traced = [table for files in needs.new.firewalls.values() if files for table in files.tables]
-    tested = [] if needs.requires_healthy else list(link_layer_rules(new, needs.old, traced))
-    for rule in link_layer_rules(new, needs.new, traced):
-        if rule not in tested:
-            yield Unverified(
-                file=rule.file, line=rule.line, text=rule.text, reason=rule.reason, needs_input=True
-            )
+    matching = partial(link_layer_doubts, new.evidence.rules, traced)
+    untested = []
+    for traffic_of in (corosync_traffic, needed_traffic) if new.evidence.rules else ():
+        tested = [] if needs.requires_healthy else list(matching(traffic_of(needs.before)))
+        untested += [rule for rule in matching(traffic_of(needs.after)) if rule not in tested]
+    for rule in dict.fromkeys(untested):
+        yield Unverified(file=rule.file, line=rule.line, text=rule.text, reason=rule.reason, needs_input=True)
 
 
 _EVERY_STATE, _END_STATE, _ORDER = CheckScope.EVERY_STATE, CheckScope.END_STATE, CheckScope.ORDER

@@ -1,50 +1,126 @@
-"""Find the firewall rules that a scenario or the trace omits, although they may affect corosync's traffic."""
+"""Find the firewall rules that a scenario or the trace omits, although they may affect the needed traffic.
 
-from collections.abc import Iterator, Sequence
+An omitted rule is evaluated without the path and the imported drops, because it would outlast their fix.
+"""
+
+from collections.abc import Iterator
 from dataclasses import replace
+from ipaddress import IPv4Address
 
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.net.protocols.firewall.packet import IGMP
-from _mcast_site.ingest.draft.firewall.node_rules import imported_lines, link_layer_doubts
+from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.names import TCP_FLAGS
+from _mcast.net.protocols.firewall.packet import IGMP, INTERFACE, UDP, Direction, Packet
+from _mcast.net.protocols.firewall.packet_state import ACK, SYN
+from _mcast.plan.types.filtering import report_packet
+from _mcast_site.facts.traffic import COROSYNC_PORT
+from _mcast_site.ingest.draft.firewall.node_rules import (
+    Traffic,
+    imported_lines,
+    link_layer_doubts,
+    stream_doubts,
+    to_ports,
+    with_only_omitted_drops,
+)
+from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.text import STREAM_GROUP
 from _mcast_site.ingest.load import Site
-from _mcast_site.model.firewall import Table
+from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
+from _mcast_site.ingest.node_firewalls.files import FirewallFiles
+from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from ..assessment import Assessment
 from ..catalogue import corosync_needs
-from ..delivery import Connection, ConnectionOutcome
+from ..delivery import CLIENT_PORT, Connection, ConnectionOutcome
+from ..packets import SMALL_PACKET
 from ..state import SiteState
 from .host_nat import with_nat
 
+_TCP_FLAGS = {SYN, SYN | ACK, ACK, ACK | TCP_FLAGS["psh"], ACK | TCP_FLAGS["fin"]}
+"""The flags of the segments of a working connection."""
+_GROUP, _UNKNOWN_ADDRESS = IPv4Address(STREAM_GROUP), "192.0.2.1"
 
-def link_layer_rules(site: Site, state: SiteState, evaluated: Sequence[Table] = ()) -> Iterator[Assumption]:
-    """Yield the link-layer rules that may match corosync's packets, except in the ``evaluated`` tables."""
+
+def corosync_traffic(assessment: Assessment) -> Traffic:
+    """Return corosync's packets. Their addresses are left open, because those of the queriers are unknown."""
     protocols: set[int] = set()
     ports: set[int] = set()
-    for connection in _connections(state):
+    for connection in _connections(assessment.state):
         protocols.update((connection.protocol, IGMP) if connection.group else (connection.protocol,))
         ports.update((connection.port, connection.source_port))
-    return link_layer_doubts(site.evidence.rules, evaluated, protocols, ports)
+    return [to_ports(protocols, ports)]
+
+
+def needed_traffic(assessment: Assessment) -> Traffic:
+    """Return the requests and the replies of all needs that have a path."""
+    connections = (connection for need in assessment.catalogue for connection in need.connections)
+    traffic = []
+    for packet in {route.packet for connection in connections for route in assessment.routes(connection)}:
+        fields = to_ports({packet.protocol}, {packet.destination_port or 0})
+        fields |= {Field.SOURCE: {int(packet.source)}, Field.DESTINATION: {int(packet.destination)}}
+        traffic.append(fields | {Field.SOURCE_PORT: {packet.source_port or 0}, Field.TCP_FLAGS: _TCP_FLAGS})
+    return traffic
 
 
 def omitted_rules(site: Site, state: SiteState) -> Iterator[Assumption]:
     """Yield the rules that may drop or translate corosync's packets, but that an imported scenario lacks."""
-    doubts = list(link_layer_rules(site, state))
+    firewalls = {name: _omitted_part(files) for name, files in state.firewalls.items()}
+    assessment = Assessment(replace(state, firewalls=firewalls))
+    doubts = list(link_layer_doubts(site.evidence.rules, (), corosync_traffic(assessment)))
     yield from doubts
     known = {(doubt.file, doubt.line) for doubt in doubts}
-    firewalls = {}
-    for name, files in state.firewalls.items():
-        if files is not None:
-            known.update(place for table in files.tables for place in imported_lines(table))
-            firewalls[name] = replace(files, firewalld=())  # The scenario has their translation.
-    tracer = Assessment(replace(state, firewalls=firewalls)).tracer
+    for files in filter(None, state.firewalls.values()):
+        known.update(place for table in files.tables for place in imported_lines(table))
     for connection in _connections(state):
-        # The trace stops at the first fault, whose fix would leave a translation in place.
         translation = with_nat(ConnectionOutcome(), connection, state.hosts, state.firewall)
-        for outcome in (tracer.evaluate(connection), translation):
+        for outcome in (assessment.tracer.evaluate_firewalls(connection), translation):
             if outcome.place and outcome.place not in known:
                 known.add(outcome.place)
-                file, line = outcome.place
-                reason = f"the scenario omits this rule, but {outcome.reason}"
-                yield AssumptionCode.FIREWALL_RULE.assumption(file=file, line=line, reason=reason)
+                yield _omission(*outcome.place, outcome.reason)
+
+
+def omitted_stream_rules(site: Site, draft: Draft) -> Iterator[Assumption]:
+    """Like ``omitted_rules``, but for the stream that replaces corosync's multicast in a draft."""
+    yield from stream_doubts(site.evidence.rules)
+    files = SiteFirewalls(site, [node.name for node in draft.nodes])
+    datagrams = {node.name: _stream_packet(node.address or _UNKNOWN_ADDRESS) for node in draft.nodes}
+    for node in draft.nodes:
+        own, sent = _omitted_part(files.of(node.name)), datagrams[node.name]
+        firewall = compile_node_firewall(
+            files.shared,
+            own,
+            node=node.name,
+            host=None,
+            cluster=None,
+            management=None,
+            assumes_multicast=True,
+        )
+        packets = [(Direction.IN, packet) for name, packet in datagrams.items() if name != node.name]
+        packets += (Direction.OUT, sent), (Direction.OUT, report_packet(sent.source, _GROUP, records=False))
+        interface = node.renamed_interfaces.get(INTERFACE, INTERFACE)
+        for direction, packet in packets:
+            decision = firewall.decide(direction, replace(packet, interface=interface))
+            if not decision.passes:
+                reason = f"the firewall of {node.name} may drop the stream: {decision.reason}"
+                yield _omission(decision.file, decision.line, reason)
+
+
+def _stream_packet(sender: str) -> Packet:
+    packet = Packet(protocol=UDP, source=IPv4Address(sender), destination=_GROUP, size=SMALL_PACKET)
+    return replace(packet, source_port=CLIENT_PORT, destination_port=COROSYNC_PORT)
+
+
+def _omitted_part(files: FirewallFiles | None) -> FirewallFiles | None:
+    """Return a firewall without the drops that a scenario has, which include those of firewalld."""
+    if files is None:
+        return None
+    tables = tuple(filter(None, map(with_only_omitted_drops, files.tables)))
+    # The cache of compiled firewalls compares only the contents.
+    return replace(files, firewalld=(), tables=tables, contents=(*files.contents, ("omitted part", "")))
+
+
+def _omission(file: str, line: int, effect: str) -> Assumption:
+    reason = f"the scenario omits this rule, but {effect}"
+    return AssumptionCode.FIREWALL_RULE.assumption(file=file, line=line, reason=reason)
 
 
 def _connections(state: SiteState) -> list[Connection]:

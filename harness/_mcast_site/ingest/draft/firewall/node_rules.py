@@ -7,7 +7,7 @@ name of that single interface.
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import pairwise
+from itertools import pairwise, starmap
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.conditions import Field, MatchKind, NameCondition, simple_conditions
@@ -19,11 +19,19 @@ from _mcast.secrets import redact
 from _mcast_site.facts.firewall import FRONT_ENDS
 from _mcast_site.facts.traffic import COROSYNC_PORT
 from _mcast_site.ingest.outputs.firewall.guest_chains import GUEST_MATCH, guest_chain_lines
-from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table, may_drop, parse_rule_lines, reaching_hooks
+from _mcast_site.model.firewall import (
+    IP_TOOLS,
+    ListedRule,
+    Table,
+    disable_rule,
+    may_drop,
+    parse_rule_lines,
+    reaching_hooks,
+)
 from _mcast_site.model.names import source_device
 from ..evidence import HostRules
 from ..model import DraftNode
-from .rule_texts import PROXMOX, listing_of
+from .rule_texts import PROXMOX, UNSUPPORTED_RULE, listing_of
 
 _MAX_QUOTED = 160
 _OTHER = "other0"
@@ -38,6 +46,9 @@ _BR_NETFILTER_CHAINS = frozenset({"DOCKER", "DOCKER-USER", "KUBE-FORWARD", "PVEF
 _STATE_ACTIONS = frozenset({RuleAction.NO_TRACKING, RuleAction.SET_MARK})
 _SENT_PROTOCOLS = frozenset(range(256)) - {TCP, ICMP}
 _NAT_REASON = "address translation is not modelled"
+
+type Traffic = Sequence[Mapping[Field, Collection[int]]]
+"""Some kinds of packets, each with the possible values of its known fields."""
 
 
 def with_firewalls(
@@ -163,7 +174,7 @@ def unusable_table(table: Table) -> list[Assumption] | None:
 
 
 def link_layer_doubts(
-    rules: Sequence[HostRules], evaluated: Sequence[Table], protocols: set[int], ports: set[int]
+    rules: Sequence[HostRules], evaluated: Sequence[Table], traffic: Traffic
 ) -> Iterator[Assumption]:
     """Yield the assumptions about the link-layer rules that may match some packets of the host itself."""
     for table in (table for output in rules for table in listing_of(output).tables):
@@ -173,7 +184,7 @@ def link_layer_doubts(
         of_host = [line for line in lines if not GUEST_MATCH.search(line.text)]
         harmless = set()
         for line in lines:
-            may_match = line in of_host and any(_may_match(rule, protocols, ports) for rule in line.parsed)
+            may_match = line in of_host and any(_may_match(rule, traffic) for rule in line.parsed)
             # A chain without a known caller may be the target of a named verdict map.
             is_bypassed = reaching_hooks(line, lines) and reaching_hooks(line, of_host) <= {"forward"}
             if is_bypassed or not may_match:
@@ -183,19 +194,21 @@ def link_layer_doubts(
 
 def stream_doubts(rules: Sequence[HostRules]) -> Iterator[Assumption]:
     """Yield the link-layer and NAT rules that may match the stream of a draft without a cluster."""
-    protocols, ports = {UDP, IGMP}, {COROSYNC_PORT}
-    yield from link_layer_doubts(rules, (), protocols, ports)
+    traffic = [to_ports({UDP, IGMP}, {COROSYNC_PORT})]
+    yield from link_layer_doubts(rules, (), traffic)
     for table in (table for output in rules for table in listing_of(output).tables):
         if table.tool in IP_TOOLS and any(chain.translates for chain in table.chains.values()):
-            indexes = table.find(lambda rule: _rewrites(rule) and _may_match(rule, protocols, ports))
+            indexes = table.find(lambda rule: _rewrites(rule) and _may_match(rule, traffic))
             yield from (_assume(table, _NAT_REASON, index) for index in indexes)
 
 
-def _may_match(rule: FirewallRule, protocols: set[int], ports: set[int]) -> bool:
-    has_port = all(
-        rule.can_match(port, ports) for port in (Field.DESTINATION_PORT, Field.DESTINATION_PORT_BYTES)
-    )
-    return has_port and rule.can_match(Field.PROTOCOL, protocols)
+def to_ports(protocols: set[int], ports: set[int]) -> dict[Field, set[int]]:
+    """Return the fields of the packets with one of some protocols and one of some destination ports."""
+    return {Field.PROTOCOL: protocols, Field.DESTINATION_PORT: ports, Field.DESTINATION_PORT_BYTES: ports}
+
+
+def _may_match(rule: FirewallRule, traffic: Traffic) -> bool:
+    return any(all(starmap(rule.can_match, fields.items())) for fields in traffic)
 
 
 def _distinct(found: Sequence[Table], result: _Result) -> list[Table]:
@@ -308,7 +321,27 @@ def _loadable_text(table: Table) -> str:
 
 def imported_lines(table: Table) -> set[tuple[str, int]]:
     """Return the file and the line of each rule that a scenario takes from a table."""
-    return {(table.source, rule.line) for rule in _loadable_rules(table)} if _can_drop(table) else set()
+    rules = _loadable_rules(table) if _can_drop(table) else []
+    return {(table.source, rule.line) for rule in rules if not rule.text.startswith(UNSUPPORTED_RULE)}
+
+
+def with_only_omitted_drops(table: Table) -> Table | None:
+    """Return a table in which only the rules that a scenario omits drop packets, or None if it has none."""
+    imported = imported_lines(table)
+    if not imported:
+        return table
+    if table.tool == "nft":
+        return None
+    rules = list(table.rules)
+    for rule in table.parsed_rules():
+        listed, callee = rules[rule.line - 1], table.chains.get(rule.target)
+        if (table.source, listed.line) in imported:
+            text = disable_rule(listed.text) if may_drop(rule) else listed.text
+        else:  # The rules of the called chain are disabled, so the omitted jump takes over their verdict.
+            drops = callee is not None and any(may_drop(inner) or inner.target for inner in callee.rules)
+            text = re.sub(r" -[jg] \S+", " -j DROP", listed.text) if drops else listed.text
+        rules[rule.line - 1] = replace(listed, text=text)
+    return replace(table, rules=tuple(rules))
 
 
 def with_interface(node: DraftNode, interface: str, nic: str) -> DraftNode:
