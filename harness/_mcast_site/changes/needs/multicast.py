@@ -22,7 +22,7 @@ from _mcast.analysis.verdicts.defaults.switch_activity import replay
 from _mcast.analysis.verdicts.paths import egress_ports
 from _mcast.assumptions import Assumption
 from _mcast.config.cluster import ClusterConfig
-from _mcast.engine.runner.predict import Prediction, predict
+from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
 from _mcast.engine.runner.sensitivity import unknown_of, vendor_defaults
 from _mcast.errors import ScenarioError
 from _mcast.net.protocols.dialect import Dialect
@@ -401,9 +401,7 @@ def _simulate(trial: _Trial) -> _Delivery:
         plan = _plan(trial)
     except ScenarioError as error:
         return _Delivery(error=error.problems[0].message)
-    prediction = predict(plan)
-    if prediction.outcome.interrupted:
-        raise KeyboardInterrupt
+    prediction = predict_or_interrupt(plan)
     if prediction.outcome.error is not None:
         return _Delivery(error=str(prediction.outcome.error))
     # An explanation is slow, and a loss that only the firewalls cause needs none.
@@ -439,9 +437,7 @@ def _late_queries(trial: _Trial) -> dict[str, list[Queried]]:
         count=(0, sys.maxsize),
         dialect=Dialect.IGMP,
     )
-    prediction = predict(replace(plan, expectations=(recording,)))
-    if prediction.outcome.interrupted:
-        raise KeyboardInterrupt
+    prediction = predict_or_interrupt(replace(plan, expectations=(recording,)))
     queries: dict[str, list[Queried]] = {}
     for record in prediction.records:
         if not isinstance(record, Queried) or record.protocol != Dialect.IGMP.value:
@@ -453,7 +449,7 @@ def _late_queries(trial: _Trial) -> dict[str, list[Queried]]:
 
 @lru_cache(maxsize=8)
 def _used_defaults(trial: _Trial) -> tuple[Assumption, ...]:
-    prediction = predict(_plan(trial))
+    prediction = predict_or_interrupt(_plan(trial))
     history = History(prediction.records, prediction.outcome.plan)
     return vendor_defaults(Selector(history).defaults_of_run())
 
@@ -483,9 +479,7 @@ def _has_losses(trial: _Trial, alternative: _Alternative) -> bool | None:
         plan = _plan(trial, {key: with_values(profile, {setting: value}) for key, profile in named.items()})
     except ScenarioError, ValueError:
         return None  # The configuration contradicts this value.
-    prediction = predict(plan)
-    if prediction.outcome.interrupted:
-        raise KeyboardInterrupt
+    prediction = predict_or_interrupt(plan)
     if prediction.outcome.error is not None:
         return None
     return bool(_summarise(plan, prediction, explains_losses=False).losses)

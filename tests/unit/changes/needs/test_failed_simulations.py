@@ -4,9 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from _mcast.engine.runner.predict import predict
+from _mcast.engine.runner import predict as predicting
 from _mcast.errors import HarnessError
-from _mcast_site.changes.needs import multicast as simulation
 from _mcast_site.changes.needs.multicast import MulticastDelivery
 from tests.unit.changes.needs.multicast_sites import QUERIER, UDP, multicast
 from tests.unit.changes.needs.three_nodes import BROKEN, N3_ON_SECOND_SWITCH, UNKNOWN
@@ -16,12 +15,14 @@ from tests.unit.changes.needs.three_nodes import BROKEN, N3_ON_SECOND_SWITCH, UN
 def end_simulations(monkeypatch):
     """Give all later simulations other values in their outcome."""
 
+    predict = predicting.predict
+
     def install(**changes) -> None:
-        def changed_prediction(plan):
-            prediction = predict(plan)
+        def changed_prediction(plan, **options):
+            prediction = predict(plan, **options)
             return replace(prediction, outcome=replace(prediction.outcome, **changes))
 
-        monkeypatch.setattr(simulation, "predict", changed_prediction)
+        monkeypatch.setattr(predicting, "predict", changed_prediction)
 
     return install
 
@@ -60,3 +61,12 @@ def test_interrupt_ends_the_search_for_queries_and_defaults(cluster, end_simulat
         delivery.received_queries("n3")
     with pytest.raises(KeyboardInterrupt):
         delivery.deciding_default(multicast(state))
+
+
+def test_interrupt_ends_the_search_for_used_defaults(cluster, end_simulations):
+    state = cluster.state(UDP, N3_ON_SECOND_SWITCH)
+    delivery = MulticastDelivery(state)
+    assert delivery.outcome(multicast(state)).health is BROKEN
+    end_simulations(interrupted=True)
+    with pytest.raises(KeyboardInterrupt):
+        delivery.used_defaults(multicast(state))
