@@ -73,15 +73,6 @@ class Row:
         return any(cell.status is not Status.PASSED for cell in self.cells)
 
 
-def answer(question: Question, setting: Setting) -> Row:
-    """Predict one combination of setting values locally.
-
-    Raises KeyboardInterrupt if the user interrupts it.
-    """
-    axes = (replace(axis, values=(value,)) for axis, value in zip(question.axes, setting, strict=True))
-    return next(answers(replace(question, axes=tuple(axes))))
-
-
 def answers(question: Question, *, jobs: int | None = None, by: Batch | None = None) -> Iterator[Row]:
     """Yield a result row for each combination of setting values, in order.
 

@@ -162,7 +162,7 @@ class ClusterCheck:
         try:
             if 1 < len(old.nodes) < len(new.nodes):
                 return self._with_growth(comparison)
-            return self._with_failures(comparison, old, new)
+            return self._with_failures(comparison)
         except ScenarioError as error:
             return ClusterComparison(error=f"the cluster cannot be simulated: {error.problems[0].message}")
 
@@ -173,11 +173,12 @@ class ClusterCheck:
             return {}
         return fencing_section(self.policy, self.old.quorum.device_sync_timeout_s)
 
-    def _failures(self, network: IdealNetwork, old: ClusterConfig, new: ClusterConfig) -> Iterator[Failure]:
+    def _failures(self, network: IdealNetwork) -> Iterator[Failure]:
         """Yield the failures to simulate.
 
         Isolated nodes are included only if the quorum settings have changed.
         """
+        old, new = self.old, self.new
         no_failure = Failure(title="")
         nodes = distinct_nodes([network.plan(old, no_failure), network.plan(new, no_failure)])
         yield from failures(old, new, nodes)
@@ -251,11 +252,9 @@ class ClusterCheck:
         network = IdealNetwork(nodes=nodes, fencing=self._fencing)
         return self._measure_failure(network, config, Failure(title="", crash=nodes[-1]))
 
-    def _with_failures(
-        self, comparison: ClusterComparison, old: ClusterConfig, new: ClusterConfig
-    ) -> ClusterComparison:
+    def _with_failures(self, comparison: ClusterComparison) -> ClusterComparison:
         """Extend a comparison with the reaction of the old and the new settings to each single failure."""
-        nodes = self.nodes
+        old, new, nodes = self.old, self.new, self.nodes
         # Both versions run on the same nodes. A file without a node list suits any number of nodes.
         has_same_nodes = all(len(config.nodes) in {0, len(nodes)} for config in (old, new))
         if len(nodes) < 2 or not has_same_nodes:
@@ -264,7 +263,7 @@ class ClusterCheck:
 
         removed_links = set(link_numbers(old)) - set(link_numbers(new))
         trials = []
-        for failure in tuple(self._failures(network, old, new)):
+        for failure in tuple(self._failures(network)):
             if failure.cut_links and removed_links.issuperset(failure.cut_links):
                 continue
             before = self._measure_failure(network, old, failure)
@@ -283,20 +282,16 @@ class ClusterCheck:
                     responsible=self.blame(partial(self._avoids_regression, network, before, failure)),
                 )
             trials.append(trial)
-        comparison = self._with_passed_trials(comparison, trials, network, old, new)
+        comparison = self._with_passed_trials(comparison, trials, network)
         if _quorum_settings(old) == _quorum_settings(new):
             return comparison
         return self._with_switch_failures(comparison)
 
     def _with_passed_trials(
-        self,
-        comparison: ClusterComparison,
-        trials: Sequence[_FailureTrial],
-        network: IdealNetwork,
-        old: ClusterConfig,
-        new: ClusterConfig,
+        self, comparison: ClusterComparison, trials: Sequence[_FailureTrial], network: IdealNetwork
     ) -> ClusterComparison:
         """Extend a comparison with the remarks and the first doubt, if no failure shows a regression."""
+        old, new = self.old, self.new
         remarks = list(comparison.remarks)
         doubts = []
         warning = short_consensus(new.token_s, new.times.consensus_s, len(network.nodes))
@@ -309,7 +304,7 @@ class ClusterCheck:
             remarks += trial.remarks()
             doubts += trial.doubts()
         remarks.append(f"no further node loses quorum in any of {len(trials)} failure cases")
-        doubts += self._rollout_doubts(network, old, new)
+        doubts += self._rollout_doubts(network)
 
         evaluated = comparison.evaluated | {ChangeEffect.FAILOVER}
         if new.quorum.wait_for_all:
@@ -330,8 +325,9 @@ class ClusterCheck:
         """Return whether a partly reverted file handles a failure as well as the old file does."""
         return not regression(before, self._measure_failure(network, config, failure), failure)
 
-    def _rollout_doubts(self, network: IdealNetwork, old: ClusterConfig, new: ClusterConfig) -> list[str]:
+    def _rollout_doubts(self, network: IdealNetwork) -> list[str]:
         """Return the risks of the new settings that no single failure shows."""
+        old, new = self.old, self.new
         doubts = []
         has_same_links = link_numbers(old) == link_numbers(new) and old.transport is new.transport
         if has_same_links:

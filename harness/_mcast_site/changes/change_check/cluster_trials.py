@@ -209,14 +209,8 @@ class IdealNetwork:
             steps.append({"at": f"{at_s}s", "crash": failure.crash})
         duration_s = at_s + _settled_s(config) + _OBSERVED_S
         network = self._network(config, failure.alone)
-        return _plan(
-            network=network,
-            cluster=self._cluster(config),
-            config=config.text,
-            fencing=self.fencing,
-            duration_s=duration_s,
-            steps=steps,
-        )
+        cluster = self._cluster(config, config.text)
+        return build(trial_scenario(network, {"ring": cluster}, steps, duration_s=duration_s))
 
     def mixed_plan(self, config: ClusterConfig, other: ClusterConfig) -> Plan:
         """Return the plan of a cluster in which only the last node has the configuration ``other``.
@@ -226,20 +220,23 @@ class IdealNetwork:
         """
         text = without_secrets(config.text, omit=("config_version",))
         other_text = without_secrets(other.text, omit=("config_version",))
-        cluster = self._cluster(config) | {"except": {self.nodes[-1]: {"config": other_text}}}
-        return _plan(
-            network=self._network(config),
-            cluster=cluster,
-            config=text,
-            fencing=self.fencing,
-            duration_s=_settled_s(config),
-            steps=[],
-        )
+        network = self._network(config)
+        cluster = self._cluster(config, text) | {"except": {self.nodes[-1]: {"config": other_text}}}
+        return build(trial_scenario(network, {"ring": cluster}, [], duration_s=_settled_s(config)))
 
-    def _cluster(self, config: ClusterConfig) -> dict[str, object]:
-        links = {str(number): f"eth{number}" for number in link_numbers(config)}
-        device = {} if config.quorum.device is None else {"quorum_device": {"on": _SERVER}}
-        return {"corosync": list(self.nodes), "links": links, **device}
+    def _cluster(self, config: ClusterConfig, text: str) -> dict[str, object]:
+        """Return the ``traffic`` entry of a cluster whose corosync.conf is ``text``."""
+        cluster: dict[str, object] = {
+            "corosync": list(self.nodes),
+            "links": {str(number): f"eth{number}" for number in link_numbers(config)},
+            "version": 4,  # The ideal network has no IPv6 addresses.
+            "config": without_secrets(text),
+        }
+        if config.quorum.device is not None:
+            cluster["quorum_device"] = {"on": _SERVER}
+        if self.fencing:
+            cluster["fencing"] = self.fencing
+        return cluster
 
     def _network(self, config: ClusterConfig, alone: str = "") -> str:
         """Return the ``network`` section. Link N has the switches aN and bN, and the quorum device has q0.
@@ -287,18 +284,3 @@ def _interface(switch: str, *, subnet: int, host: int) -> dict[str, str]:
 def _settled_s(config: ClusterConfig) -> int:
     """Return the time to allow for a cluster to start, or to detect a failure and recover."""
     return round(20 + 2 * config.token_s + config.consensus_s)
-
-
-def _plan(
-    network: str,
-    cluster: Mapping[str, object],
-    config: str,
-    fencing: Mapping[str, object],
-    duration_s: int,
-    steps: list[object],
-) -> Plan:
-    # The ideal network has no IPv6 addresses.
-    entry = {**cluster, "version": 4, "config": without_secrets(config)}
-    if fencing:
-        entry["fencing"] = fencing
-    return build(trial_scenario(network, {"ring": entry}, steps, duration_s=duration_s))

@@ -29,7 +29,6 @@ _VRRP_GROUPS: Mapping[int, Address] = {4: IPv4Address("224.0.0.18"), 6: IPv6Addr
 class NeedKind(Enum):
     """The role of a need. The cluster may survive the loss of a link or of the quorum device."""
 
-    QUORUM = auto()
     LINK = auto()
     DEVICE = auto()
     SERVICE = auto()

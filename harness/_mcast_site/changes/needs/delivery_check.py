@@ -71,11 +71,6 @@ class DeliveryResult:
         return tuple(permutations(self.nodes, 2))
 
 
-def restarts(draft: Draft) -> tuple[str, ...]:
-    """Return the switch to restart in each run: an empty string for no restart, then each switch name."""
-    return ("", *(switch.name for switch in draft.switches))
-
-
 def one_hour_scenario(
     draft: Draft, restarted: str = "", traffic: Mapping[str, object] | None = None
 ) -> LoadedVariant:

@@ -16,7 +16,6 @@ from _mcast_site.changes.needs.delivery_check import (
     explain_losses,
     measure_delivery,
     one_hour_scenario,
-    restarts,
 )
 from _mcast_site.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
 from _mcast_site.ingest.draft.text import network_text
@@ -54,8 +53,8 @@ def test_loss_breaks_a_cluster(lasts_s, last_at_s, breaks):
 
 def test_each_draft_runs_undisturbed_and_with_a_restart_of_each_switch():
     draft = network("a", "b")
-    assert restarts(draft) == ("", "a", "b")
-    results = [measure_delivery(predict(build(one_hour_scenario(draft, name)))) for name in restarts(draft)]
+    restarted = ("", "a", "b")
+    results = [measure_delivery(predict(build(one_hour_scenario(draft, name)))) for name in restarted]
     assert all(set(result.pairs) == BOTH_DIRECTIONS and not result.losses for result in results)
     assert [len(result.snooping) for result in results] == [2, 2, 2]
 

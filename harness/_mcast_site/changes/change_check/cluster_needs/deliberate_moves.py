@@ -9,7 +9,6 @@ from typing import NamedTuple
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.packet import TCP, Direction, Packet
 from _mcast.net.wire.membership import Address
-from _mcast_site.changes.needs.assessment import Assessment
 from _mcast_site.changes.needs.catalogue import Need, NeedKind
 from _mcast_site.changes.needs.delivery import CLIENT_PORT, Health
 from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
@@ -369,7 +368,7 @@ class DeliberateMoves:
         affected = self._affected(loss)
         if not affected:
             return False
-        needed = self._needed_addresses(self._check.before, set(NeedKind))
+        needed = self._needed_addresses(set(NeedKind))
         for host, address in affected:
             is_covered = address.value.ip in needed or self._moves_with_peers(host, address)
             if not is_covered or not self._keeps_gateway(host, address):
@@ -433,7 +432,7 @@ class DeliberateMoves:
         affected = self._affected(loss)
         if not affected:
             return False
-        link_addresses = self._needed_addresses(self._check.before, {NeedKind.LINK})
+        link_addresses = self._needed_addresses({NeedKind.LINK})
         for host, address in affected:
             # An address with a gateway in its subnet also carries traffic to other networks.
             if address.value.ip not in link_addresses or _has_gateway(host, address):
@@ -488,10 +487,10 @@ class DeliberateMoves:
             if cable.switch == switch.name and switch.group(cable.port).name == loss.port:
                 yield card
 
-    def _needed_addresses(self, assessment: Assessment, kinds: set[NeedKind]) -> set[Address]:
-        """Return the destinations of the needs of some kinds."""
+    def _needed_addresses(self, kinds: set[NeedKind]) -> set[Address]:
+        """Return the destinations of the needs of some kinds in OLD."""
         addresses: set[Address] = set()
-        for need in assessment.catalogue:
+        for need in self._check.before.catalogue:
             if need.kind in kinds:
                 addresses.update(connection.destination for connection in need.connections)
         return addresses
@@ -587,10 +586,10 @@ def _has_gateway(host: Host, address: OwnAddress) -> bool:
     return any(route.gateway is not None and route.gateway in address.value.network for route in host.routes)
 
 
-def _vlan_of(state: SiteState, host: Host, address: OwnAddress, card: Card | None = None) -> int | None:
-    """Return the VLAN in which the frames of an address enter the switches, optionally through one card."""
+def _vlan_of(state: SiteState, host: Host, address: OwnAddress, card: Card) -> int | None:
+    """Return the VLAN in which the frames of an address enter the switches through a card."""
     for path in host.exits[address.interface]:
         for carrier, port in state.switching.carriers(host.name, path.uplink):
-            if card is None or card == carrier:
+            if card == carrier:
                 return port.vlan(outer_tag(path))
     return None
