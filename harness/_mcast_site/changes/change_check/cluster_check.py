@@ -15,7 +15,6 @@ from _mcast.testing.trial import fencing_section
 from _mcast.text import count
 from _mcast_site.ingest.configs.linux.cluster import clause_key
 from _mcast_site.model.devices import STANDARD_MTU
-from ..needs.end_state.subnets import configured_nodes
 from .blame import Culprit
 from .cluster_trials import (
     ClusterResult,
@@ -194,8 +193,7 @@ class ClusterCheck:
         keeps_quorum = self.needs.comparison.keeps_quorum
         comparison = ClusterComparison()
         # A new packet size is verified only if every link carries the cluster's traffic.
-        has_all_files = len(configured_nodes(self.needs.new)) == len(self.needs.new.running)
-        are_mtus_known = has_all_files or (self.new.knet.mtu or 0) <= STANDARD_MTU
+        are_mtus_known = self.needs.new.has_all_node_files or (self.new.knet.mtu or 0) <= STANDARD_MTU
         if keeps_quorum and are_mtus_known and all(path.works for path in paths if path.after):
             comparison = replace(comparison, evaluated=frozenset({ChangeEffect.PACKET_SIZE}))
         if not self.reports_paths:

@@ -1,7 +1,6 @@
 """Name the unverified vendor default on which a failure rests."""
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from _mcast.assumptions import Assumption
 from _mcast.engine.batch.coordinator import Batch
@@ -14,8 +13,7 @@ from .needs_check import NeedsCheck
 
 def default_behind_outage(state: SiteState) -> Assumption | None:
     """Return a default with whose alternative the cluster's lost multicast would arrive, or None."""
-    without_snooping = replace(state, setting=replace(state.setting, simulates_snooping=False))
-    return None if lost_connections(without_snooping) else deciding_default(state)
+    return None if lost_connections(state.without_snooping()) else deciding_default(state)
 
 
 def default_behind_failure(

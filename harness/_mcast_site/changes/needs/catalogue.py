@@ -65,6 +65,12 @@ def list_needs(state: SiteState) -> Iterator[Need]:
         yield _named_flow(state, nodes, flow)
 
 
+def corosync_connections(state: SiteState) -> Iterator[Connection]:
+    """Yield the connections of all corosync links, and those to the quorum device."""
+    for need in corosync_needs(state):
+        yield from need.connections
+
+
 def corosync_needs(state: SiteState) -> Iterator[Need]:
     """Yield a need for each corosync link, and one for the quorum device."""
     daemons = tuple((node, ByIdentity(state.resolved_running(node))) for node in state.running)

@@ -15,7 +15,7 @@ from _mcast_site.health.symptom import Symptom, View
 from _mcast_site.ingest.site_network.hosts import Host
 from _mcast_site.model.names import match_device_name
 from .assessment import Assessment
-from .catalogue import QUORUM, corosync_needs
+from .catalogue import QUORUM, corosync_connections, corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health
 from .membership import incompatibility
 from .state import SiteState, cluster_nodes, is_same_config
@@ -50,7 +50,7 @@ def loses_large_packets(assessment: Assessment) -> bool:
 
 def translating_nodes(assessment: Assessment) -> set[str]:
     """Return the nodes whose source NAT breaks a link of corosync."""
-    connections = (connection for _, connection in _connections(assessment.state))
+    connections = corosync_connections(assessment.state)
     return {connection.sender for connection in connections if assessment.outcome(connection).is_translated}
 
 
@@ -110,7 +110,7 @@ def _separated_pairs(assessment: Assessment) -> set[frozenset[str]]:
     """Return the pairs of running nodes that cannot form a ring with each other."""
     state = assessment.state
     has_fault: dict[tuple[str, str], bool] = {}
-    for _, connection in _connections(state):
+    for connection in corosync_connections(state):
         ends = connection.sender, connection.receiver
         has_fault[ends] = has_fault.get(ends, False) or assessment.outcome(connection).health is Health.BROKEN
     separated = set()

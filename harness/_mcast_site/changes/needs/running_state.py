@@ -16,7 +16,7 @@ from _mcast_site.ingest.site_network.wiring import Card
 from _mcast_site.model.devices import Device
 from _mcast_site.model.names import match_device_name
 from .assessment import Assessment
-from .catalogue import corosync_needs
+from .catalogue import corosync_connections
 from .cluster_versions import resolve_clusters
 from .delivery import Health
 from .evidence import SiteEvidence, current_card_names, listing_of, read_evidence
@@ -217,12 +217,11 @@ def _has_left_multicast_ring(node: str, state: SiteState, evidence: SiteEvidence
 def _is_reachable(node: str, state: SiteState) -> bool:
     """Return whether the files let unicast from another node reach a node on any link."""
     assessment = Assessment(state)
-    for need in corosync_needs(state):
-        for connection in need.connections:
-            if connection.receiver != node:
-                continue
-            if assessment.outcome(replace(connection, group=None)).health is not Health.BROKEN:
-                return True
+    for connection in corosync_connections(state):
+        if connection.receiver != node:
+            continue
+        if assessment.outcome(replace(connection, group=None)).health is not Health.BROKEN:
+            return True
     return False
 
 

@@ -18,7 +18,7 @@ from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
 from _mcast_site.ingest.node_firewalls.files import FirewallFiles
 from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall
 from _mcast_site.ingest.site_network.builder import SiteLayout
-from _mcast_site.ingest.site_network.hosts import Host, PhysicalUplink
+from _mcast_site.ingest.site_network.hosts import Host
 from _mcast_site.ingest.site_network.switches import SiteSwitch
 from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
 from _mcast_site.ingest.storage_files import StorageServer
@@ -27,7 +27,7 @@ from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions
 from .flows import NamedFlow
 from .start_state.cluster_keys import ClusterKeys
 from .start_state.unread_addresses import UnreadAddress
-from .switching import Outage, PoweredLayout, Switching
+from .switching import Outage, PoweredLayout, Switching, uplinks_by_card
 
 
 class ByIdentity[Value]:
@@ -174,6 +174,11 @@ class SiteState:
         return next(iter(self.files.values()))
 
     @property
+    def has_all_node_files(self) -> bool:
+        """Whether the input has the network files of every running node."""
+        return all(self.hosts[node].configuration for node in self.running)
+
+    @property
     def can_fence(self) -> bool:
         """Whether a node without quorum can be reset. SBD's watchdog ignores ``stonith-enabled``."""
         return self.is_armed or self.setting.policy == "sbd"
@@ -217,6 +222,10 @@ class SiteState:
         """Return the state under other conditions."""
         return replace(self, setting=replace(self.setting, conditions=conditions))
 
+    def without_snooping(self) -> SiteState:
+        """Return the state in which the switches flood all multicast, so that it needs no simulation."""
+        return replace(self, setting=replace(self.setting, simulates_snooping=False))
+
     def with_current_names(self, node: str) -> SiteState:
         """Return the state in which corosync on a node has resolved the ring names again."""
         return replace(self, resolvers={name: host for name, host in self.resolvers.items() if name != node})
@@ -257,11 +266,6 @@ class SiteState:
 
     def layout(self) -> SiteLayout:
         """Return the switches and their cables, regardless of which devices have power."""
-        uplinks: dict[Card, PhysicalUplink] = {}
-        for host in self.hosts.values():
-            for uplink in host.uplinks.values():
-                uplinks |= {Card(host.name, name): uplink for name in uplink.cards}
-
         # The cables and links cover all versions, so they may end on a switch that this state lacks.
         present = {STAND_IN, *self.switches}
         cables = {card: cable for card, cable in self.cables.items() if cable.switch in present}
@@ -271,7 +275,7 @@ class SiteState:
         return SiteLayout(
             switches=self.switches,
             cables=cables,
-            uplinks=uplinks,
+            uplinks=uplinks_by_card(self.hosts.values()),
             links=links,
             mlag_peers=mlag_peers,
             vlans=self.setting.vlans,

@@ -399,11 +399,7 @@ class Switching:
 
     def _connect_hosts(self) -> None:
         """Fill ``port_of`` with the cards that have a carrier, and ``dark`` with the other cards."""
-        uplinks: dict[Card, PhysicalUplink] = {}
-        for host in self.layout.hosts.values():
-            for uplink in host.uplinks.values():
-                uplinks |= {Card(host.name, name): uplink for name in uplink.cards}
-
+        uplinks = uplinks_by_card(self.layout.hosts.values())
         cards_by_port: dict[PortKey, list[Card]] = {}
         for card, uplink in uplinks.items():
             cable = self.layout.cables.get(card)
@@ -501,6 +497,15 @@ class Switching:
         if far is None:
             far = self._matching_port(far_key, untagged)
         return near, far
+
+
+def uplinks_by_card(hosts: Iterable[Host]) -> dict[Card, PhysicalUplink]:
+    """Return the uplink to which each card of some hosts belongs."""
+    uplinks: dict[Card, PhysicalUplink] = {}
+    for host in hosts:
+        for uplink in host.uplinks.values():
+            uplinks |= {Card(host.name, name): uplink for name in uplink.cards}
+    return uplinks
 
 
 def outer_tag(path: Exit) -> int | None:

@@ -301,8 +301,7 @@ class DeliberateMoves:
 
     def _may_have_neighbour(self, host: Host, address: OwnAddress) -> bool:
         """Return whether another device has an address in the subnet of an address, or a node lacks files."""
-        all_nodes_have_files = all(self._old.hosts[node].configuration for node in self._old.running)
-        if not all_nodes_have_files:
+        if not self._old.has_all_node_files:
             return True
         other_addresses = list(self._old.switching.address_owners)
         for other_host in self._old.hosts.values():

@@ -33,7 +33,7 @@ def revise_files(
     tuned = _tuned_files(needs, old, new)
     evaluated = tuned | evaluated_guest_files(old, new) | evaluated_ceph_files(needs, old, new)
     new_files = _new_server_files(needs, old)
-    knows_nodes = len(configured_nodes(needs.new)) == len(needs.new.running)
+    knows_nodes = needs.new.has_all_node_files
     for before, after in pair_files(old.files, new.files):
         if before is None and after is not None and _is_server_firewall(after, needs):
             reason = f"the new firewall of {after.member.host} may drop the connections of other clients"

@@ -1,6 +1,5 @@
 """Recognise the needs that are broken before and after a change only because of a guess."""
 
-from dataclasses import replace
 from functools import cached_property
 
 from _mcast.assumptions import AssumptionCode
@@ -49,9 +48,7 @@ class GuessedFaults:
         question = question_about_snooping(states, self._cablings.old_site, is_harmful=True)
         if question is None or question.code is not AssumptionCode.QUERIER:
             return False
-        new = self._after.state
-        flooded = replace(new, setting=replace(new.setting, simulates_snooping=False))
-        return Assessment(flooded).membership.is_whole
+        return Assessment(self._after.state.without_snooping()).membership.is_whole
 
     def _nodes_without_addresses(self) -> list[str]:
         """Return the nodes whose files show no address in either version, if no link fails without them.

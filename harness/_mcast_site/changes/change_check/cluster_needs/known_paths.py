@@ -57,7 +57,7 @@ def further_link_ports(state: SiteState) -> set[tuple[str, str]]:
 def _is_on_link(assessment: Assessment) -> bool:
     """Return whether all nodes have files, and every connection of a need certainly stays in its subnet."""
     state = assessment.state
-    if len(configured_nodes(state)) < len(state.running):
+    if not state.has_all_node_files:
         return False
     if any(need.health is Health.UNKNOWN for need in assessment.needs.values()):
         return False

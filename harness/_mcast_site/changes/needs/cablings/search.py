@@ -43,7 +43,7 @@ def _without_snooping(state: SiteState) -> SiteState:
     """Return a state whose multicast is flooded. Its querier is a separate unknown, and slow to simulate."""
     if not state.config.transport.needs_multicast:
         return state
-    return replace(state, setting=replace(state.setting, simulates_snooping=False))
+    return state.without_snooping()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

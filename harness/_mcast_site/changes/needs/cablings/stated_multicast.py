@@ -22,7 +22,7 @@ from _mcast_site.model.port_index import member_vlans
 from _mcast_site.model.vlan_ranges import format_vlans
 from _mcast_site.site_options import MULTICAST_LOST
 from ..assessment import Assessment
-from ..catalogue import corosync_needs, multicast_group
+from ..catalogue import corosync_connections, multicast_group
 from ..delivery import Connection, Health
 from ..membership_filters import membership_filter, membership_messages
 from ..multicast import MulticastDelivery
@@ -34,10 +34,7 @@ from ..versions import Versions
 
 def multicast_connections(state: SiteState) -> list[Connection]:
     """Return the connections of corosync that use a multicast group."""
-    connections = []
-    for need in corosync_needs(state):
-        connections += [connection for connection in need.connections if connection.group is not None]
-    return connections
+    return [connection for connection in corosync_connections(state) if connection.group is not None]
 
 
 def multicast_members(state: SiteState) -> dict[str, OwnAddress]:
