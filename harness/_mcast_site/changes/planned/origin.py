@@ -24,8 +24,9 @@ from _mcast_site.model.host_settings.tools import TOOL_CHOICES
 from _mcast_site.site_options import NO_FENCING, SiteOptions
 lazy from _mcast_site.ingest.draft.hosts.uplinks import uplink_at
 lazy from _mcast_site.ingest.host_systems import guess_policy
+lazy from _mcast_site.ingest.load import Site
 lazy from ..needs.cablings.search import Cablings
-lazy from .apply import load_unchanged
+lazy from .apply import apply_change, load_unchanged
 
 _NAME = r'"(?:[^"\\\x00-\x1f]|\\["\\]|\\u[0-9a-f]{4})*"'
 _LINE = re.compile(rf"^# input (?P<checksum>[0-9a-f]{{8}}): (?P<name>{_NAME})\r?\n", re.MULTILINE)
@@ -68,9 +69,6 @@ def apply_to_origin(
     recorded = _recorded_inputs(text, variant.file)
     if not recorded or all(change.is_manual for change in changes):
         return [change if change.is_manual else _not_applied(change, _NO_ORIGIN) for change in changes]
-    # A scenario that was not imported needs no parsers.
-    from .apply import apply_change, load_unchanged  # noqa: PLC0415
-
     options = _recorded_options(text, variant)
     try:
         site = load_unchanged(recorded, options)
@@ -86,12 +84,10 @@ def has_unknown_switch(variant: LoadedVariant) -> bool:
 
     A scenario without original files describes its whole network. Return True if the files have changed.
     """
-    text = _read_text(variant.file)
-    recorded = _recorded_inputs(text, variant.file)
-    if not recorded:
-        return False
     try:
-        site = load_unchanged(recorded, _recorded_options(text, variant))
+        site = _original_site(variant)
+        if site is None:
+            return False
         return Cablings((site, site), None, (), ()).versions.states[0].switching.has_unknown_switch
     except HarnessError:
         return True
@@ -99,12 +95,11 @@ def has_unknown_switch(variant: LoadedVariant) -> bool:
 
 def may_run_old_corosync(variant: LoadedVariant) -> bool:
     """Return whether a scenario was imported from files that do not show corosync 3.1 or later."""
-    text = _read_text(variant.file)
-    recorded = _recorded_inputs(text, variant.file)
-    if not recorded:
-        return False
     try:
-        releases = load_unchanged(recorded, _recorded_options(text, variant)).corosync_releases
+        site = _original_site(variant)
+        if site is None:
+            return False
+        releases = site.corosync_releases
     except HarnessError:
         return True
     return not releases or not all(map(has_current_default_token, releases))
@@ -112,13 +107,11 @@ def may_run_old_corosync(variant: LoadedVariant) -> bool:
 
 def member_names(variant: LoadedVariant, plan: Plan) -> dict[str, str]:
     """Map each bond member of an imported scenario, such as ``n1-vmbr0:eno2``, to its node and its card."""
-    text = _read_text(variant.file)
-    recorded = _recorded_inputs(text, variant.file)
-    if not recorded:
-        return {}
     try:
-        site = load_unchanged(recorded, _recorded_options(text, variant))
+        site = _original_site(variant)
     except HarnessError:
+        return {}
+    if site is None:
         return {}
     names = {}
     for host in plan.hosts:
@@ -131,6 +124,16 @@ def member_names(variant: LoadedVariant, plan: Plan) -> dict[str, str]:
         for number, card in enumerate(uplink.bond.members, start=1):
             names[f"{owner}:eno{number}"] = f"{host.owner}:{card}"
     return names
+
+
+def _original_site(variant: LoadedVariant) -> Site | None:
+    """Load the files that a scenario was imported from, or return None if it names none.
+
+    Raises HarnessError if they have changed.
+    """
+    text = _read_text(variant.file)
+    recorded = _recorded_inputs(text, variant.file)
+    return load_unchanged(recorded, _recorded_options(text, variant)) if recorded else None
 
 
 def _recorded_options(text: str, variant: LoadedVariant) -> SiteOptions:
