@@ -9,8 +9,8 @@ from _mcast_site.ingest.draft.firewall.node_rules import imported_lines, link_la
 from _mcast_site.ingest.load import Site
 from _mcast_site.model.firewall import Table
 from ..assessment import Assessment
-from ..catalogue import corosync_connections
-from ..delivery import ConnectionOutcome
+from ..catalogue import corosync_needs
+from ..delivery import Connection, ConnectionOutcome
 from ..state import SiteState
 from .host_nat import with_nat
 
@@ -19,7 +19,7 @@ def link_layer_rules(site: Site, state: SiteState, evaluated: Sequence[Table] = 
     """Yield the link-layer rules that may match corosync's packets, except in the ``evaluated`` tables."""
     protocols: set[int] = set()
     ports: set[int] = set()
-    for connection in corosync_connections(state):
+    for connection in _connections(state):
         protocols.update((connection.protocol, IGMP) if connection.group else (connection.protocol,))
         ports.update((connection.port, connection.source_port))
     return link_layer_doubts(site.evidence.rules, evaluated, protocols, ports)
@@ -36,7 +36,7 @@ def omitted_rules(site: Site, state: SiteState) -> Iterator[Assumption]:
             known.update(place for table in files.tables for place in imported_lines(table))
             firewalls[name] = replace(files, firewalld=())  # The scenario has their translation.
     tracer = Assessment(replace(state, firewalls=firewalls)).tracer
-    for connection in corosync_connections(state):
+    for connection in _connections(state):
         # The trace stops at the first fault, whose fix would leave a translation in place.
         translation = with_nat(ConnectionOutcome(), connection, state.hosts, state.firewall)
         for outcome in (tracer.evaluate(connection), translation):
@@ -45,3 +45,7 @@ def omitted_rules(site: Site, state: SiteState) -> Iterator[Assumption]:
                 file, line = outcome.place
                 reason = f"the scenario omits this rule, but {outcome.reason}"
                 yield AssumptionCode.FIREWALL_RULE.assumption(file=file, line=line, reason=reason)
+
+
+def _connections(state: SiteState) -> list[Connection]:
+    return [connection for need in corosync_needs(state) for connection in need.connections]
