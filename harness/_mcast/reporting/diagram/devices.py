@@ -80,12 +80,10 @@ class Network:
     cables: tuple[Link, ...]
 
 
-def devices_of(
-    plan: Plan, most_nodes: int = MAX_NODES, *, badges: bool = False, states: StateLabels | None = None
-) -> Network:
+def devices_of(plan: Plan, *, badges: bool = False, states: StateLabels | None = None) -> Network:
     """Return the devices and links to draw for a plan.
 
-    If the plan has more than ``most_nodes`` nodes, similar nodes are merged. ``badges`` reserves space for
+    If the plan has more than ``MAX_NODES`` nodes, similar nodes are merged. ``badges`` reserves space for
     the badges of the run report. With ``states``, the labels have space for those labels, and omit the
     initial state of the links.
     """
@@ -98,7 +96,7 @@ def devices_of(
         cables += _mlag_legs(plan, owners, peers, link) or [link]
     cables += tuple(_inactive_links(plan, cables))
     network = Network(devices=(*switches, *hosts), cables=tuple(_with_missing_vlans(plan, cables)))
-    if len(hosts) > most_nodes:
+    if len(hosts) > MAX_NODES:
         network = _merge_similar(network)
     if states is not None:
         network = _with_state_slots(network, states)
@@ -183,7 +181,7 @@ def _hosts(plan: Plan) -> Iterator[Device]:
     """Yield the nodes and routers, each as one device that includes its interfaces and its bond."""
     interfaces: dict[str, list[PlanHost]] = {}
     for host in plan.hosts:
-        interfaces.setdefault(host.node or host.name, []).append(host)
+        interfaces.setdefault(host.owner, []).append(host)
     for name, hosts in interfaces.items():
         is_querier = any(querier.on for host in hosts for querier in host.querier.values())
         bonds = tuple(plan.switch(host.switch).name for host in hosts if plan.switch(host.switch).is_bond)
@@ -315,7 +313,7 @@ def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
         interface = host.interface if host.owner in with_several or host.interface != "eth0" else ""
         yield Link(
             a=owners[host.switch],
-            b=host.node or host.name,
+            b=host.owner,
             ports=(plan.port_label(host.switch, host.port), interface),
             notes=(),
             state="" if host.up else "down",

@@ -6,13 +6,13 @@ chart. Horizontal lines that would overlap are drawn at different heights. The l
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from math import ceil, inf, sqrt
 
 from _mcast.analysis.observations.phrases import format_time
 from _mcast.plan.types.model import Plan
 from .channels import LANE, Bus, Channel, channel_of
-from .devices import MAX_NODES, Network, StateLabels, devices_of
+from .devices import Network, StateLabels, devices_of
 from .model import Box, BoxKind, Diagram, DiagramLine
 from .rows import Item, LinkRoute, Rows, rows_of
 from .shapes import Arrival, Entry, Point, Shape, gap, shape_of
@@ -47,14 +47,14 @@ aside for its neighbours.
 """
 
 
-def lay_out(plan: Plan, most_nodes: int = MAX_NODES, *, badges: bool = False, at_s: float = -inf) -> Diagram:
+def lay_out(plan: Plan, *, badges: bool = False, at_s: float = -inf) -> Diagram:
     """Lay out the network diagram of a plan.
 
-    If the plan has more than ``most_nodes`` nodes, similar nodes share a box. ``badges`` reserves space for
+    If the plan has more than ``MAX_NODES`` nodes, similar nodes share a box. ``badges`` reserves space for
     the querier and port badges of the run report. The diagram shows the configuration that is in force at
     ``at_s``, and by default the initial configuration.
     """
-    return lay_out_state(plan.network_at(at_s), describe_period(plan, at_s), most_nodes, badges=badges)
+    return lay_out_state(plan.network_at(at_s), describe_period(plan, at_s), badges=badges)
 
 
 def describe_period(plan: Plan, at_s: float) -> str:
@@ -67,15 +67,10 @@ def describe_period(plan: Plan, at_s: float) -> str:
 
 
 def lay_out_state(
-    plan: Plan,
-    period: str,
-    most_nodes: int = MAX_NODES,
-    *,
-    badges: bool = False,
-    states: StateLabels | None = None,
+    plan: Plan, period: str, *, badges: bool = False, states: StateLabels | None = None
 ) -> Diagram:
     """Like ``lay_out``, but for the result of ``Plan.network_at``, whose period is stated in the title."""
-    network = devices_of(plan, most_nodes, badges=badges, states=states)
+    network = devices_of(plan, badges=badges, states=states)
     parts = [_Part(rows, _tallest(network)).drawn() for rows in rows_of(network)]
     boxes: list[Box] = []
     lines: list[DiagramLine] = []
@@ -409,9 +404,7 @@ def _apart(wanted: Sequence[tuple[float, float]], least: Sequence[float]) -> lis
 
     ``wanted`` contains (target position, weight) pairs. The problem is solved by isotonic regression.
     """
-    offsets = [0.0]
-    for distance in least:
-        offsets.append(offsets[-1] + distance)
+    offsets = list(accumulate(least, initial=0.0))
     blocks: list[tuple[float, float, int]] = []  # touching items: mean, weight, count
     for (place, own), offset in zip(wanted, offsets, strict=True):
         mean, weight, count = place - offset, own, 1

@@ -5,9 +5,10 @@ are placed by their distance from the root of that tree. Hosts that are attached
 group in the row below those switches. A gap is left wherever a link passes through a row.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
+from statistics import fmean
 
 lazy import networkx
 
@@ -152,9 +153,9 @@ class _RowArranger:
         rows[0].sort(key=lambda item: order[item.name])
         for upper_row, row in pairwise(rows):
             place = {item.name: float(number) for number, item in enumerate(upper_row)}
-            middle = {item.name: _mean(place[parent] for parent in self._above[item.name]) for item in row}
+            middle = {item.name: fmean(place[parent] for parent in self._above[item.name]) for item in row}
             toward = {
-                item.name: _mean(middle[peer] for peer in peers.get(item.name, (item.name,))) for item in row
+                item.name: fmean(middle[peer] for peer in peers.get(item.name, (item.name,))) for item in row
             }
             row.sort(key=lambda item: (middle[item.name], toward[item.name], not item.is_group))
         return Rows(rows=tuple(map(tuple, rows)), ways=ways)
@@ -178,11 +179,6 @@ def _joins(device: Device, graph: networkx.Graph[str]) -> bool:
     This is true of every switch, and of a router that has several neighbours.
     """
     return device.kind is BoxKind.SWITCH or (device.kind is BoxKind.ROUTER and len(graph[device.name]) > 1)
-
-
-def _mean(values: Iterable[float]) -> float:
-    found = list(values)
-    return sum(found) / len(found)
 
 
 def _top(part: networkx.Graph[str], order: dict[str, int], with_nodes: set[str]) -> list[str]:

@@ -164,9 +164,7 @@ class Mask:
         )
 
     def _hidden(self, text: str) -> str:
-        if text and text not in self._unknown:
-            self._unknown[text] = self._numbered("hidden")
-        return self._unknown.get(text, "")
+        return self.placeholder("hidden", text) if text else ""
 
     def data[Held](self, held: Held) -> Held:
         """Return a copy of nested data with every string and address anonymised.
@@ -278,7 +276,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
     yield "scenario", scenario_stem(plan.file.name)
     yield "variant", plan.variant
     for host in plan.hosts:
-        yield host.kind.value, host.node or host.name
+        yield host.kind.value, host.owner
         yield from _host_names(host)
     for switch in plan.switches:
         if not switch.is_bond:  # The name of a bond is derived from the name of its owner.

@@ -6,14 +6,12 @@ The data stays compact even for hundreds of nodes. This module has no side effec
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 
-from _mcast.analysis.observations.phrases import format_time
 from ..diagram.model import BADGE_SLOT, STATUS_SLOT, BoxKind, Diagram, DiagramLine
 from ..timeline.model import (
     ConditionInterval,
     PairTimeline,
     ReceptionInterval,
     RunTimeline,
-    TimelineEvent,
     TimelineEventKind,
 )
 from .path_highlight import highlighted_path
@@ -68,7 +66,7 @@ def playback_data(story: RunTimeline, picture: Diagram) -> dict[str, object]:
         "patterns": [
             [(span.from_s, span.until_s, span.reception.value) for span in spans] for spans in patterns
         ],
-        "events": [(event.at_s, titles.get(event.lane, ""), _event_text(event)) for event in story.events],
+        "events": [(event.at_s, titles.get(event.lane, ""), event.description) for event in story.events],
         "stops": sorted(
             {event.at_s for event in story.events if event.kind is not TimelineEventKind.REPORT}
             | {interval.from_s for interval in story.conditions}
@@ -134,9 +132,3 @@ def _cells(
         number = patterns.setdefault(pair.spans, len(patterns))
         cells[senders[pair.sender]][receivers[pair.receiver]] = number
     return {"senders": list(senders), "receivers": list(receivers), "cells": cells}
-
-
-def _event_text(event: TimelineEvent) -> str:
-    if event.count == 1 or event.last_s is None:
-        return event.text
-    return f"{event.text} ({event.count} times, last at {format_time(event.last_s)})"

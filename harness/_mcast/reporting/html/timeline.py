@@ -122,19 +122,16 @@ def _reception_name(patterns: tuple[_Pattern, ...], at_s: float) -> str:
     return "unicast-only" if of_multicast == {Reception.NOTHING} else _NAMES[Reception.SOME]
 
 
-def _combined_reception(patterns: tuple[_Pattern, ...]) -> Iterator[tuple[float, float, str]]:
-    """Yield the intervals of a receiver's overall reception from all senders, with their bands' names."""
+def _combined_reception(patterns: tuple[_Pattern, ...]) -> list[tuple[float, float, str]]:
+    """Return the intervals of a receiver's overall reception from all senders, with their bands' names."""
     times = sorted({at_s for _, spans in patterns for span in spans for at_s in (span.from_s, span.until_s)})
-    last: tuple[float, float, str] | None = None
+    intervals: list[tuple[float, float, str]] = []
     for from_s, until_s in pairwise(times):
         reception = _reception_name(patterns, from_s)
         if not reception:
             continue
-        if last is not None and last[1:] == (from_s, reception):
-            last = (last[0], until_s, reception)
-            continue
-        if last is not None:
-            yield last
-        last = (from_s, until_s, reception)
-    if last is not None:
-        yield last
+        if intervals and intervals[-1][1:] == (from_s, reception):
+            intervals[-1] = (intervals[-1][0], until_s, reception)
+        else:
+            intervals.append((from_s, until_s, reception))
+    return intervals

@@ -3,6 +3,7 @@
 Keys may be added, but existing keys never change their meaning.
 """
 
+from dataclasses import asdict
 from typing import Any
 
 from _mcast.analysis.explanation import Explanation, Hop, lines
@@ -45,9 +46,7 @@ def _verdict(verdict: Verdict) -> dict[str, Any]:
         "status": verdict.status.value,
         "expected": verdict.expected,
         "got": verdict.got,
-        "first_wrong": None
-        if first is None
-        else {"sender": first.sender, "receiver": first.receiver, "at_s": first.at_s, "what": first.what},
+        "first_wrong": None if first is None else asdict(first),
         "cause": verdict.cause,
         "explanation": None if verdict.explanation is None else explanation_data(verdict.explanation),
         "machine": verdict.machine,

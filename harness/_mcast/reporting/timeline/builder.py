@@ -360,7 +360,7 @@ def lane_names(plan: Plan) -> dict[str, str]:
     """Map the name of every device in the plan to the name of its lane (row) in the timeline."""
     found = {switch.name: switch.chassis for switch in plan.switches}
     found.update({switch.name: owner_of(switch.name) for switch in plan.switches if switch.is_bond})
-    return {**found, **{host.name: host.node or host.name for host in plan.hosts}}
+    return {**found, **{host.name: host.owner for host in plan.hosts}}
 
 
 def _vlan_suffix(vlans: list[int]) -> str:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from _mcast.analysis.explanation.model import Explanation
+from _mcast.analysis.observations.phrases import format_time
 from _mcast.analysis.verdicts.model import Reception, Status, Verdict
 from _mcast.assumptions import Assumption
 from ..summary import Summary
@@ -77,6 +78,13 @@ class TimelineEvent:
     port: str = ""
     count: int = 1
     last_s: float | None = None
+
+    @property
+    def description(self) -> str:
+        """The text of the event, with the number and the end of its repetitions."""
+        if self.last_s is None:
+            return self.text
+        return f"{self.text} ({self.count} times, last at {format_time(self.last_s)})"
 
 
 class SwitchStateKind(Enum):

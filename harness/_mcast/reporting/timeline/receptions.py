@@ -138,7 +138,7 @@ def _stream_pairs(history: History) -> Iterator[PairTimeline]:
 
 
 def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[ReceptionInterval, ...]:
-    runs = _smoothed(tuple(_runs(parts)))
+    runs = _smoothed(_runs(parts))
     spans = []
     for index, (start, end, reception) in enumerate(runs):
         until = runs[index + 1][0] if index + 1 < len(runs) else end
@@ -150,9 +150,9 @@ def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[ReceptionInterval
     return tuple(spans)
 
 
-def _runs(parts: Iterable[Part]) -> Iterator[_Run]:
-    """Yield the sequences of consecutive datagrams that were either all received or all lost."""
-    last: _Run | None = None
+def _runs(parts: Iterable[Part]) -> tuple[_Run, ...]:
+    """Return the sequences of consecutive datagrams that were either all received or all lost."""
+    runs: list[_Run] = []
     for row, start, end in parts:
         at = start
         for lost in (*_LOST.finditer(row, start, end), None):
@@ -160,15 +160,12 @@ def _runs(parts: Iterable[Part]) -> Iterator[_Run]:
             for run in ((at, first, Reception.ALL), (first, until, Reception.NOTHING)):
                 if run[0] >= run[1]:
                     continue
-                if last is not None and last[2] is run[2]:
-                    last = (last[0], run[1], run[2])
-                    continue
-                if last is not None:
-                    yield last
-                last = run
+                if runs and runs[-1][2] is run[2]:
+                    runs[-1] = (runs[-1][0], run[1], run[2])
+                else:
+                    runs.append(run)
             at = until
-    if last is not None:
-        yield last
+    return tuple(runs)
 
 
 def _smoothed(runs: tuple[_Run, ...]) -> tuple[_Run, ...]:

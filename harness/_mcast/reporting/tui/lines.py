@@ -21,9 +21,8 @@ def printable(text: str) -> str:
 
 def line(event: TimelineEvent) -> str:
     """Return an event as a line: ``260.0 s  sw1: p2 (to n2) is no longer a member of 239.192.3.20``."""
-    often = "" if event.last_s is None else f" ({event.count} times, last at {format_time(event.last_s)})"
     where = f"{event.lane}: " if event.lane else ""
-    return printable(f"{format_time(event.at_s):>9}  {where}{event.text}{often}")
+    return printable(f"{format_time(event.at_s):>9}  {where}{event.description}")
 
 
 class Lines:

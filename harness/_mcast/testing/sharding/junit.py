@@ -4,10 +4,10 @@ The format has no standard. These are the elements that pytest writes (xunit2) a
 read. The class name is the file's path with dots as separators.
 """
 
-import re
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree as ET
 
+from _mcast.reporting.diagram.xml_text import ILLEGAL_CHARACTER
 from _mcast.reporting.text.assumptions import block
 from .record import RunResult
 
@@ -22,8 +22,6 @@ _ELEMENTS = {
     "xfailed": "skipped",
 }
 _COUNTS = {"failure": "failures", "error": "errors", "skipped": "skipped"}
-_ILLEGAL = re.compile("[^\\t\\n\\r\\x20-\\ud7ff\\ue000-\\ufffd\\U00010000-\\U0010ffff]")
-"""Characters that XML 1.0 cannot represent (section 2.2)."""
 
 
 def junit(ran: Sequence[RunResult]) -> str:
@@ -68,7 +66,7 @@ def _case(run: RunResult) -> ET.Element:
 
 
 def _legal(text: str) -> str:
-    return _ILLEGAL.sub(lambda found: f"#x{ord(found[0]):02X}", text)
+    return ILLEGAL_CHARACTER.sub(lambda found: f"#x{ord(found[0]):02X}", text)
 
 
 def _seconds(values: Iterable[float]) -> str:

@@ -3,14 +3,14 @@
 from collections.abc import Sequence
 from pathlib import Path
 
-from _mcast.text import abbreviate
+from _mcast.text import abbreviate, count
 
 _MAX_NAMED = 3
 
 
 def scenarios(names: Sequence[str]) -> str:
     """Return the number of scenarios, with the first few names."""
-    return f"{len(names)} scenario{'s' if len(names) > 1 else ''} ({abbreviate(names, _MAX_NAMED)})"
+    return f"{count(len(names), 'scenario')} ({abbreviate(names, _MAX_NAMED)})"
 
 
 def overwritten_failures(folder: Path, names: Sequence[str]) -> str:

@@ -6,7 +6,7 @@ This module performs no I/O.
 import csv
 import io
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from _mcast.analysis.verdicts.model import Status
@@ -158,9 +158,7 @@ def _cell_data(cell: Cell) -> dict[str, Any]:
         "figure": cell.figure,
         "expected": cell.expected,
         "got": cell.got,
-        "first_wrong": None
-        if first is None
-        else {"sender": first.sender, "receiver": first.receiver, "at_s": first.at_s, "what": first.what},
+        "first_wrong": None if first is None else asdict(first),
         "cause": cell.cause,
     }
 

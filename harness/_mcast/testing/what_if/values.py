@@ -78,13 +78,10 @@ def _split(text: str) -> Iterator[str]:
 
 
 def _require_value(part: str, text: str) -> str:
+    if not text.strip():
+        raise ValuesError("no values given; specify a comma-separated list, such as on,off")
     if not part.strip():
-        problem = (
-            "a value is missing"
-            if text.strip()
-            else "no values given; specify a comma-separated list, such as on,off"
-        )
-        raise ValuesError(f'"{text}": {problem}' if text.strip() else problem)
+        raise ValuesError(f'"{text}": a value is missing')
     return part.strip()
 
 

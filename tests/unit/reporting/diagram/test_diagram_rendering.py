@@ -6,6 +6,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from _mcast.reporting.diagram import devices
 from _mcast.reporting.diagram.drawio import drawio
 from _mcast.reporting.diagram.graphviz import dot
 from _mcast.reporting.diagram.layout import lay_out
@@ -52,9 +53,10 @@ def test_links_end_at_their_boxes(plan):
             assert box.y - 0.2 <= y <= box.y + box.height + 0.2
 
 
-def test_similar_nodes_share_a_box_above_limit(tmp_path):
+def test_similar_nodes_share_a_box_above_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(devices, "MAX_NODES", 100)
     plan = plan_of(NETWORKS["two hundred nodes"], tmp_path)
-    picture = lay_out(plan, most_nodes=100)
+    picture = lay_out(plan)
     assert [len(box.devices) for box in picture.boxes] == [1, 200]
     assert len(picture.lines) == 1
 
