@@ -12,7 +12,7 @@ from _mcast_site.model.devices import Device
 from _mcast_site.model.scripts.card_tuning import tunes_card
 from .config_version import VERSION_SETTING
 from .line_diff import ignored_lines
-from .pairing import DevicePair
+from .pairing import DevicePair, files_by_configuration
 
 _MAX_LISTED = 10
 
@@ -22,11 +22,7 @@ def ignored_change_notes(pairs: Iterable[DevicePair], files: Iterable[InputFile]
 
     ``files`` contains the old and the new input.
     """
-    members: dict[int, Member] = {}  # the file of each configuration, by the configuration's ``id``
-    for file in files:
-        for configuration in file.configurations:
-            members[id(configuration)] = file.member
-
+    members = {key: file.member for key, file in files_by_configuration(files).items()}
     places: list[str] = []
     tuning: list[str] = []
     for pair in pairs:

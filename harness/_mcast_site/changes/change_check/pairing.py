@@ -4,7 +4,7 @@ Changed files that cannot be compared line by line are reported as a whole.
 """
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
@@ -167,6 +167,15 @@ def _removed_file(old: InputFile, new: InputFile | None) -> InputFile | None:
     if new is None:
         return old
     return new if new.status is FileStatus.EMPTY else None
+
+
+def files_by_configuration(files: Iterable[InputFile]) -> dict[int, InputFile]:
+    """Return the file that contains each configuration, by the ``id`` of the configuration."""
+    file_of = {}
+    for file in files:
+        for configuration in file.configurations:
+            file_of[id(configuration)] = file
+    return file_of
 
 
 def pair_files(

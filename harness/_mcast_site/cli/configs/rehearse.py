@@ -17,6 +17,7 @@ from _mcast.errors import ExitCode, HarnessError
 from _mcast.output import JUNIT, MARKDOWN, PAGE, check_output_folder
 from _mcast.scenario.file_names import SUFFIXES
 from _mcast.terminal import terminal_width
+lazy from _mcast.cli.shared import notices
 lazy from _mcast.scenario.file_names import SUFFIX
 lazy from _mcast_site.api.rehearsing import rehearse
 lazy from _mcast_site.rollouts.rehearsal.page import format_page
@@ -136,9 +137,6 @@ def command(
     if options["new"] is None and not (options["commands"] or options["steps"] or options["step"]):
         raise click.UsageError("Missing argument 'NEW', or option '--commands', '--steps-file' or '--step'.")
     announce("rehearse: reading the configurations")
-    # These imports take most of a second, so they come after the first progress message.
-    from _mcast.cli.shared import notices  # noqa: PLC0415
-
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--write-scenario")
 

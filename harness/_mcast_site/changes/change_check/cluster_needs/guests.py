@@ -23,6 +23,7 @@ from _mcast_site.changes.needs.switching import outer_tag
 from _mcast_site.ingest.guest_files import GuestDevice, guest_id, has_only_bridged_devices, read_guest_devices
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.devices import STANDARD_MTU
 from _mcast_site.model.names import match_device_name
 from _mcast_site.model.port_index import carried_vlans
 from _mcast_site.model.vlan_ranges import format_vlans
@@ -36,7 +37,6 @@ from .guest_gateways import domain_addresses, possible_gateways, routed_access, 
 from .uncertain_paths import UncertainPaths
 
 _Finding = Unverified | ConnectivityLoss
-_USUAL_MTU = 1500
 _MAX_LISTED_GUESTS = 10
 _PERMIT_TRAFFIC = f"permit its traffic, or add --ignore-need {GUEST_VLANS} if it is meant to be isolated"
 _PLAIN_OPTIONS = frozenset({"name", "type", "queues", "firewall", "ip", "gw"})
@@ -370,8 +370,8 @@ class GuestCheck:
         # The comparison of the firewalls assumes that they apply, and therefore covers a new rule file.
         if device.options.get("firewall", "0") == "0" or device.guest not in self._filtered_guests:
             options.add("firewall")
-        has_usual_bridge = self._new.state.hosts[node].tracer.mtu(device.bridge) == _USUAL_MTU
-        if has_usual_bridge and "virtio" in device.options and device.mtu in {1, _USUAL_MTU}:
+        has_usual_bridge = self._new.state.hosts[node].tracer.mtu(device.bridge) == STANDARD_MTU
+        if has_usual_bridge and "virtio" in device.options and device.mtu in {1, STANDARD_MTU}:
             options.add("mtu")
         return options
 

@@ -34,7 +34,7 @@ from ..inputs.snapshot_files import UNNAMED_HOST
 from ..inventory import Inventory, names_any
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, ToolDependence, Unverified
 from ..losses import ConnectivityLoss, MovedGateway, ReplacedGateway
-from ..pairing import DevicePair
+from ..pairing import DevicePair, files_by_configuration
 from ..site import switch_pairs
 from ..switches.link_aggregation import VPC_PLATFORM
 from .addressing import parse_interface_address, without_prefix
@@ -86,7 +86,7 @@ def host_findings(
     yield from sdn_findings(old_site, new_site)
     yield from name_findings(old_site, new_site)
 
-    file_of = _files_by_configuration((*old_site.files, *new_site.files))
+    file_of = files_by_configuration((*old_site.files, *new_site.files))
     firewall_words = _firewall_words(new_site)
     vnets = vnet_vlans(new_site)
     packet_limits = _packet_limits(pairs, inventory)
@@ -127,15 +127,6 @@ def _relabelled_cards(host: str, pairs: Sequence[DevicePair]) -> Iterator[tuple[
             after = re.findall(r"[^\W_]+", pair.new.device.ports.get(name, port).description)
             if before != after and len(before) == len(after) and names_any(port.description, [host]):
                 yield from zip(before, after, strict=True)
-
-
-def _files_by_configuration(files: Sequence[InputFile]) -> dict[int, InputFile]:
-    """Return the file that contains each configuration, by the ``id`` of the configuration."""
-    file_of = {}
-    for file in files:
-        for configuration in file.configurations:
-            file_of[id(configuration)] = file
-    return file_of
 
 
 def _firewall_words(site: Site) -> set[str]:

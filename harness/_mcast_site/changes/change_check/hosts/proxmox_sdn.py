@@ -38,7 +38,7 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
     """Yield the losses and the unverified lines in zones.cfg and vnets.cfg."""
     old_files = proxmox_files(old)
     before, after = _parse(old_files), _parse(proxmox_files(new))
-    used_zones = {section.value("zone") for section in _sections(before)}
+    used_zones = {section.value("zone") for section in _sections(old)}
     has_vnets = any(file.kind == _VNETS for file in old_files.values())
     host_interfaces: list[HostInterface] = []
     for host in old.hosts:
@@ -74,7 +74,7 @@ def _unloaded_vnets(old: Site, new: Site) -> Iterator[Unverified]:
 
 def _vnet_uses(site: Site) -> set[tuple[str, str]]:
     """Return the name of each VNet, alone and with each of its guests."""
-    names = {section.name for section in _sections(_parse(proxmox_files(site))) if section.kind == "vnet"}
+    names = {section.name for section in _sections(site) if section.kind == "vnet"}
     devices = read_guest_devices(site.inputs)
     return {(name, "") for name in names} | {
         (each.bridge, each.guest) for each in devices if each.bridge in names
@@ -104,7 +104,7 @@ def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> 
 
 def vnet_devices(site: Site, nodes: Collection[str]) -> Iterator[GuestDevice]:
     """Yield each VNet of a VLAN zone on each of its nodes, as a tagged device on the zone's bridge."""
-    sections = _sections(_parse(proxmox_files(site)))
+    sections = _sections(site)
     zones = {section.name: section for section in sections if section.kind == "vlan"}
     for vnet in sections:
         zone = zones.get(vnet.value("zone"))
@@ -138,7 +138,7 @@ class VxlanZone(NamedTuple):
 def vxlan_zones(site: Site) -> dict[str, VxlanZone]:
     """Return the VXLAN zones by their names."""
     zones = {}
-    for section in _sections(_parse(proxmox_files(site))):
+    for section in _sections(site):
         if section.kind == "vxlan":
             zones[section.name] = VxlanZone(
                 title=culprit_at(section.title, ""),
@@ -156,7 +156,7 @@ def _number(text: str) -> int:
 
 def vnet_vlans(site: Site) -> set[tuple[str, int]]:
     """Return the bridge and the outer VLAN of each VNet."""
-    sections = _sections(_parse(proxmox_files(site)))
+    sections = _sections(site)
     zones = {section.name: section for section in sections if section.kind != "vnet"}
     bridge_vlans: set[tuple[str, int]] = set()
     for vnet in sections:
@@ -170,9 +170,9 @@ def vnet_vlans(site: Site) -> set[tuple[str, int]]:
     return bridge_vlans
 
 
-def _sections(files: Mapping[str, SdnFile]) -> list[Section]:
+def _sections(site: Site) -> list[Section]:
     sections: list[Section] = []
-    for file in files.values():
+    for file in _parse(proxmox_files(site)).values():
         sections += file.sections.values()
     return sections
 
