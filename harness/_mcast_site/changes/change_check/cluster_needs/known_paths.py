@@ -12,6 +12,7 @@ from _mcast_site.ingest.address_references import address_references, is_service
 from _mcast_site.ingest.load import Site
 from ..inventory import Inventory
 from ..needs_check import NeedsCheck
+from .guest_gateways import node_gateways
 
 
 def with_known_paths(inventory: Inventory, needs: NeedsCheck, new_site: Site) -> Inventory:
@@ -23,10 +24,8 @@ def with_known_paths(inventory: Inventory, needs: NeedsCheck, new_site: Site) ->
         if is_known and card.host in state.running:
             card_ports.add((cable.switch, state.switches[cable.switch].group(cable.port).name))
     gateways: set[str] = set()
-    for host in configured_nodes(state):
-        for route in host.routes:
-            if route.gateway is not None:
-                gateways.update(state.switching.address_owners.get(route.gateway, ()))
+    for gateway in node_gateways(state):
+        gateways.update(state.switching.address_owners.get(gateway, ()))
     is_on_link = _is_on_link(needs.before) and _is_on_link(needs.after)
     return replace(
         inventory,

@@ -20,6 +20,7 @@ from _mcast_site.ingest.storage_files import NFS_PORT, RPCBIND_PORT, StorageServ
 from _mcast_site.model.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
+from .guest_gateways import node_gateways
 from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
 from .storage_paths import (
@@ -278,10 +279,9 @@ def _is_on_link(state: SiteState, node: str, address: Address) -> bool:
 
 def _is_in_unrouted_subnet(state: SiteState, address: Address) -> bool:
     """Return whether an address is in a subnet of the nodes that has neither a gateway nor a switch."""
-    routers = set(state.switching.address_owners)
+    routers = {*state.switching.address_owners, *node_gateways(state)}
     subnets: set[IPv4Network | IPv6Network] = set()
     for host in configured_nodes(state):
-        routers.update(route.gateway for route in host.routes if route.gateway)
         subnets.update(own.value.network for own in host.addresses if address in own.value.network)
     return any(all(router not in subnet for router in routers) for subnet in subnets)
 
