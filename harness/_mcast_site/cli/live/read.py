@@ -98,7 +98,7 @@ def report_unrecognised(exit_code: ExitCode) -> None:
 
 def painter() -> Painter:
     """Return a painter that uses colour only on a terminal."""
-    return Painter(on=sys.stdout.isatty() and "NO_COLOR" not in os.environ)
+    return Painter(on=sys.stdout.isatty() and not os.environ.get("NO_COLOR"))
 
 
 def file_lines(result: Reading, *, wants_all: bool) -> Iterator[str]:

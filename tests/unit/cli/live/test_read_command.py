@@ -9,6 +9,7 @@ import pytest
 
 from _mcast.cli import execute
 from _mcast.errors import ExitCode
+from _mcast_site.cli.live.read import painter
 
 SAMPLES = Path(__file__).parents[2] / "ingest" / "outputs" / "samples"
 
@@ -126,3 +127,10 @@ def test_accept_all_firewall_is_recognised(tmp_path, capsys):
     file.write_text("-P INPUT ACCEPT\n-P FORWARD ACCEPT\n-P OUTPUT ACCEPT\n", encoding="utf-8")
     assert execute(["read", str(file)]) is ExitCode.PASSED
     assert "no fault found" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("value", "is_coloured"), [("", True), ("1", False)])
+def test_only_a_value_in_no_color_disables_colour(monkeypatch, value, is_coloured):
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    monkeypatch.setenv("NO_COLOR", value)
+    assert painter().on is is_coloured
