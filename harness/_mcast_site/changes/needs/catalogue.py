@@ -29,7 +29,6 @@ _VRRP_GROUPS: Mapping[int, Address] = {4: IPv4Address("224.0.0.18"), 6: IPv6Addr
 class NeedKind(Enum):
     """The role of a need. The cluster may survive the loss of a link or of the quorum device."""
 
-    QUORUM = auto()
     LINK = auto()
     DEVICE = auto()
     SERVICE = auto()
@@ -64,6 +63,12 @@ def list_needs(state: SiteState) -> Iterator[Need]:
         yield _shared_address(state, shared)
     for flow in state.setting.flows:
         yield _named_flow(state, nodes, flow)
+
+
+def corosync_connections(state: SiteState) -> Iterator[Connection]:
+    """Yield the connections of all corosync links, and those to the quorum device."""
+    for need in corosync_needs(state):
+        yield from need.connections
 
 
 def corosync_needs(state: SiteState) -> Iterator[Need]:
