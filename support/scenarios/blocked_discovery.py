@@ -1,4 +1,4 @@
-"""Scenarios in which a firewall or MLD snooping forwards IPv6 unicast, but may drop neighbour discovery."""
+"""Scenarios in which a device or a VXLAN forwards unicast, but may drop ARP or neighbour discovery."""
 
 _SCENARIO = """\
 scenario: Neighbour discovery crosses a filter
@@ -6,7 +6,7 @@ source: a test
 duration: {end_s}s
 speed: 25
 network: {network}
-traffic: {{data: {{mesh: [n1, n2], group: "ff15::1", ttl: 4, interval: 1s, start: {start_s}s}}}}
+traffic: {{data: {{mesh: [n1, n2], group: "{group}", ttl: 4, interval: 1s, start: {start_s}s}}, {other}}}
 timeline: [{steps}]
 expect: [{{deliver: data, by: unicast, senders: n1, to: n2, from: {from_s}s, result: all}}]
 """
@@ -17,10 +17,26 @@ _SNOOPING = "profile: class-c, mld: {snooping: on, floods_link_groups: off, memb
 _FLAP = "{at: 40s, link_down: n2}, {at: 50s, link_up: n2}"
 _NO_QUERIER = _SNOOPING + "}"
 _QUERIER = _SNOOPING + ", querier: {query_interval: 12s, max_response: 10s}}"
+_IPV4 = "239.1.1.1"
+_NO_IGMP_QUERIER = "profile: class-c, membership_interval: 30s"
+_LIMITED = _UNMANAGED + ", storm_control: 1/s"
+_STORM = "storm: {group: 239.2.2.2, senders: [n1, n2], receivers: [n1, n2], rate: 20/s}"
+_IN_STORM = {"other": _STORM, "start_s": 5.37, "from_s": 6}
+_ONE_WAY = "{at: 5s, partition: {from: host2, to: host1}}"
 
 
-def _scenario(network, *, steps="", start_s=0, from_s=1):
-    return _SCENARIO.format(network=network, steps=steps, start_s=start_s, from_s=from_s, end_s=from_s + 20)
+def _scenario(network, *, steps="", start_s=0, from_s=1, group="ff15::1", other=""):
+    timing = {"start_s": start_s, "from_s": from_s, "end_s": from_s + 20}
+    return _SCENARIO.format(network=network, steps=steps, group=group, other=other, **timing)
+
+
+def _overlay(switch, host="", underlay="239.0.0.5", **timing):
+    nodes = f"host1: {{on: a}}, host2: {{on: a, {host}}}, n1: {{on: br1}}, n2: {{on: br2}}"
+    return _scenario(
+        f"{{switches: {{a: {{{switch}}}}}, bridges: {{br: {{count: 2, snooping: off}}}}, nodes: {{{nodes}}}, "
+        f'vxlans: {{lan: {{group: "{underlay}", endpoints: {{host1: br1, host2: br2}}}}}}}}',
+        **{"group": _IPV4} | timing,
+    )
 
 
 def _switched(switch, receiver="", **timing):
@@ -54,6 +70,14 @@ BLOCKED = {
     "bridge firewall": (_bridge_firewall(_UDP, _DROP), "which drops the neighbour solicitations"),
     "router firewall": (_router_firewall(_DROP), "firewall on r1 drops the neighbour solicitations"),
     "expired groups": (_switched(_NO_QUERIER, start_s=70, from_s=71), "snooping on a does not forward"),
+    "expired underlay group": (_overlay(_NO_IGMP_QUERIER, start_s=70, from_s=71), "do not reach host2"),
+    "one-way underlay": (_overlay(_UNMANAGED, steps=_ONE_WAY, from_s=60), "do not reach host1"),
+    "unresolved hypervisor": (
+        _overlay(_UNMANAGED, "firewall: {ip6tables: [-A INPUT -p ipv6-icmp -j DROP]}", "ff15::5", from_s=60),
+        "fails on host1",
+    ),
+    "storm control": (_switched(_LIMITED, **_IN_STORM), "storm control on a limits port"),
+    "storm control in the underlay": (_overlay(_LIMITED, **_IN_STORM), "storm control on a limits port"),
 }
 """The scenarios in which Linux loses the unicast, each with a part of the cause."""
 WORKING = {
@@ -64,5 +88,10 @@ WORKING = {
     "resolved before the expiry": _switched(_NO_QUERIER, from_s=71),
     "refreshed groups": _switched(_QUERIER, start_s=70, from_s=71),
     "solicitation from the peer": _switched(_QUERIER, steps=_FLAP, from_s=53),
+    "IPv6 underlay": _overlay(_UNMANAGED, underlay="ff15::5", group="ff15::1"),
+    "resolved before the underlay group expires": _overlay(_NO_IGMP_QUERIER, from_s=71),
+    "resolved before the storm": _switched(_LIMITED, other=_STORM.replace("rate", "start: 5s, rate")),
+    "storm below the limit": _switched(_LIMITED.replace("1/s", "50/s"), **_IN_STORM),
+    "ARP in a storm": _switched(_LIMITED, group=_IPV4, **_IN_STORM),
 }
 """The scenarios in which Linux delivers the unicast."""

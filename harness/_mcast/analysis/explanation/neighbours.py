@@ -1,4 +1,4 @@
-"""Find the link, filter or snooping table that stops ARP (RFC 826) or neighbour discovery (RFC 4861).
+"""Find the link, device or VXLAN underlay that stops ARP (RFC 826) or neighbour discovery (RFC 4861).
 
 These messages need both directions of a link, and a bond hashes them separately from the data. Linux confirms
 an existing entry with unicast probes, and falls back to a broadcast or multicast request. Unicast stops if
@@ -24,8 +24,11 @@ from .model import Hop
 from .network_state import DirectedLink, Frames
 from .path import reverse_path
 from .reasons import sentences
-from .subject import TracedDatagram, link_effect
+from .storms import trace_single_packet
+from .subject import HEADER_BYTES, TracedDatagram, link_effect
 lazy from .forwarding_tables import describe_pruning
+lazy from .routed_path import networks
+lazy from .vxlans import outer_datagrams, underlay_drop
 
 _ARP_BYTES, _DISCOVERY_BYTES = 28, 72
 _HOP_LIMIT = 255
@@ -108,42 +111,45 @@ def find_unresolved(case: TracedDatagram) -> Iterator[Unresolved]:
     Yield nothing if the datagram would be lost anyway.
     """
     network = case.network
-    for within in _hops(case):
-        sender, next_hop = network.hosts[within.enters_at], network.hosts[within.receiver]
-        address = next_hop.unicast_for(case.stream.group)
-        if isinstance(address, IPv6Address):
-            protocol, (resolution, probing) = "neighbour discovery", _discovery(sender, next_hop, address)
-        else:
-            protocol, (resolution, probing) = "ARP", _arp(sender, next_hop)
+    for within in _resolving_hops(case):
+        resolution, probing = _exchanges(within)
         risk, cause = _trace_exchange(within, resolution)
-        if not risk or (data_loss := _data_loss(case)) == 1:
+        if not risk:
             continue
-        recoveries = [step for step in network.until(case.at_s) if step.action.kind in _RECOVERIES]
+        # A partition passes neighbour resolution, but not the outer packets of a VXLAN.
+        kinds = _RECOVERIES | {ActionKind.HEAL} if network.plan.vxlans else _RECOVERIES
+        recoveries = [step for step in network.until(case.at_s) if step.action.kind in kinds]
         since_s = max([case.stream.start_s, *(step.at_s for step in recoveries)])
         first_use_s = min(since_s + _STEP_DELAY_S, case.at_s)
         attempts = [within.at(at_s) for at_s in (first_use_s, min(first_use_s + PROBES_S, case.at_s))]
         probe_risk = _trace_exchange(within, probing)[0]
-        if not probe_risk and _learns_from_peer(within, since_s):
+        first_use_risk = min(_trace_exchange(attempt, resolution)[0] for attempt in attempts)
+        if not probe_risk and (not first_use_risk or _learns_from_peer(within, since_s)):
             continue
+        if (data_loss := _data_loss(case)) == 1:
+            return
+        owner = network.hosts[within.enters_at].owner
+        address = network.hosts[within.receiver].unicast_for(within.stream.group)
+        protocol = "ARP" if address.version == 4 else "neighbour discovery"
         verb = "fails" if risk == 1 else "can fail"
         yield Unresolved(
-            cause=f"{protocol} for {address} {verb} on {sender.owner}, because {cause}",
-            is_permanent_in_lab=bool(within.destination) and crosses_router(network.plan, case.stream.name),
+            cause=f"{protocol} for {address} {verb} on {owner}, because {cause}",
+            is_permanent_in_lab=bool(within.destination) and crosses_router(network.plan, within.stream.name),
             is_data_lossy=data_loss > 0,
             request_risk=risk,
             probe_risk=probe_risk,
             first_use_s=first_use_s,
-            first_use_risk=min(_trace_exchange(attempt, resolution)[0] for attempt in attempts),
+            first_use_risk=first_use_risk,
         )
 
 
-def drops_discovery(case: TracedDatagram) -> bool:
-    """Return whether a device drops a message that resolves a hop of an IPv6 datagram, ignoring the links."""
-    for within in _hops(case):
-        sender, next_hop = case.network.hosts[within.enters_at], case.network.hosts[within.receiver]
-        (request, reply), _ = _discovery(sender, next_hop, next_hop.unicast_for(case.stream.group))
+def drops_resolution(case: TracedDatagram) -> bool:
+    """Return whether a device or a VXLAN can drop a message that resolves a hop, ignoring the links."""
+    for within in _resolving_hops(case):
+        (request, reply), _ = _exchanges(within)
         path = within.path_between()
-        if _describe_drop(within, path, request) or _describe_drop(within, reverse_path(path), reply):
+        results = *_trace_devices(within, path, request), *_trace_devices(within, reverse_path(path), reply)
+        if any(share < 1 for share, _ in results):
             return True
     return False
 
@@ -161,8 +167,18 @@ def _learns_from_peer(case: TracedDatagram, since_s: float) -> bool:
     resets = (step.action for step in network.steps if step.at_s == since_s and step.action.kind in _RESETS)
     if since_s > stream.start_s and all(peer.name not in action.devices for action in resets):
         return False
-    resolution, _ = _discovery(peer, sender, sender.unicast_for(stream.group))
-    return not _trace_exchange(replace(case, enters_at=peer.name, receiver=sender.name), resolution)[0]
+    reverse = replace(case, sender=peer.name, enters_at=peer.name, receiver=sender.name)
+    return not _trace_exchange(reverse, _exchanges(reverse)[0])[0]
+
+
+def _resolving_hops(case: TracedDatagram) -> Iterator[TracedDatagram]:
+    """Like ``_hops``, but add the hops of the outer packets in both directions of each VXLAN."""
+    for within in _hops(case):
+        yield within
+        path = within.path_between() if case.network.plan.vxlans else ()
+        for links in (path, reverse_path(path)):
+            for outer in outer_datagrams(within, links, to_many=False):
+                yield from _hops(outer)
 
 
 def _hops(case: TracedDatagram) -> Iterator[TracedDatagram]:
@@ -182,7 +198,7 @@ def _data_loss(case: TracedDatagram) -> float:
     delivered = 1.0
     for within in _hops(case):
         path = within.path_between()
-        delivered *= _trace_frames(within, path, within.frames)[0] if path else 0.0
+        delivered *= _trace_message(within, path, _Message(within.frames))[0] if path else 0.0
     return 1 - delivered
 
 
@@ -197,9 +213,30 @@ def _trace_exchange(case: TracedDatagram, exchange: _Exchange) -> tuple[float, s
 def _trace_message(
     case: TracedDatagram, path: Sequence[DirectedLink], message: _Message
 ) -> tuple[float, str]:
-    """Like ``_trace_frames``, but also apply the firewalls, filters and snooping tables on the path."""
-    why = _describe_drop(case, path, message)
-    return (0.0, why) if why else _trace_frames(case, path, message.frames)
+    """Return the share of the messages that a path delivers, and the main cause of their loss."""
+    results = [*_trace_devices(case, path, message), *_trace_links(case, path, message.frames)]
+    _, cause = min(results, key=lambda result: result[0], default=(1.0, ""))
+    return math.prod(share for share, _ in results), cause
+
+
+def _trace_devices(
+    case: TracedDatagram, path: Sequence[DirectedLink], message: _Message
+) -> Iterator[tuple[float, str]]:
+    """Yield the share of the messages that each filter, rate limit and VXLAN delivers, with its effect."""
+    frames = message.frames
+    if why := _describe_drop(case, path, message):
+        yield 0.0, why
+    if frames.multicast:
+        yield from (trace_single_packet(case, link.far) for link in path)
+    stream = replace(case.stream, size=frames.size - HEADER_BYTES[case.stream.group.version])
+    inner = replace(case, stream=stream, is_one_datagram=True)
+    for outer in outer_datagrams(inner, path, to_many=frames.multicast or frames.broadcast):
+        stop = underlay_drop(outer)
+        if stop is not None and stop.passes is False:
+            yield 0.0, f"the VXLAN packets do not reach {outer.receiver}. {stop.cause.rstrip('.')}"
+        elif stop is not None:
+            for within, _ in networks(outer):
+                yield _trace_message(within, within.path_between(), _Message(within.frames))
 
 
 def _describe_drop(case: TracedDatagram, path: Sequence[DirectedLink], message: _Message) -> str:
@@ -217,18 +254,25 @@ def _describe_drop(case: TracedDatagram, path: Sequence[DirectedLink], message: 
     return explain_filtered_packet(case, path, packet, subject)
 
 
-def _trace_frames(case: TracedDatagram, path: Sequence[DirectedLink], frames: Frames) -> tuple[float, str]:
-    """Return the share of the frames that a path delivers, and the effect of a link that drops some."""
-    delivered, cause = 1.0, ""
+def _trace_links(
+    case: TracedDatagram, path: Sequence[DirectedLink], frames: Frames
+) -> Iterator[tuple[float, str]]:
+    """Like ``_trace_devices``, but for the outages and impairments of the links."""
     for link in path:
         passes, why = link_effect(case, link, frames)
         if passes is False:
-            return 0.0, why
+            yield 0.0, why
         for item in () if passes else case.network.impairments(link.near, case.at_s)[0]:
             if item.effective_loss and frames.is_affected_by(item):
                 turns = item.cable.count if item.cable is not None and item.cable.takes_turns else 1
-                delivered, cause = delivered * (1 - item.effective_loss / turns), cause or why
-    return delivered, cause
+                yield 1 - item.effective_loss / turns, why
+
+
+def _exchanges(case: TracedDatagram) -> tuple[_Exchange, _Exchange]:
+    """Return the frames that resolve the next hop of a datagram in one network, and those that confirm it."""
+    sender, next_hop = case.network.hosts[case.enters_at], case.network.hosts[case.receiver]
+    address = next_hop.unicast_for(case.stream.group)
+    return _discovery(sender, next_hop, address) if address.version == 6 else _arp(sender, next_hop)
 
 
 def _arp(sender: PlanHost, receiver: PlanHost) -> tuple[_Exchange, _Exchange]:

@@ -30,6 +30,7 @@ from ..observations.model import TableUpdate
 from ..observations.phrases import format_time
 from .bonds import describe_downdelay, describe_failover_without_vlan, describe_unusable_bond, is_standby
 from .changed_settings import CITATION_PREFIX, ChangedSettings
+from .model import Hop
 from .steps import (
     BLOCKED_BY_TREE,
     ExecutedStep,
@@ -150,6 +151,8 @@ class NetworkState:
         self.steps = executed_steps(history, self.plan)
         self.forwarding_tables: dict[tuple[str, float], ForwardingTables] = {}
         """A cache of the MLD forwarding tables, keyed by switch and time."""
+        self.underlay_drops: dict[object, Hop | None] = {}
+        """A cache for ``vxlans.underlay_drop``."""
         self._far: dict[End, End] = {}
         self._link_of: dict[End, PlanLink] = {}
         for host in self.plan.hosts:

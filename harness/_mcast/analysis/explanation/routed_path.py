@@ -6,7 +6,7 @@ TTL, and its destination in that network is the next router or the final receive
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from itertools import pairwise, permutations
+from itertools import permutations
 
 from _mcast.net.protocols.dialect import Dialect, source_specific
 from _mcast.plan.types.model import Cast, PlanHost, PlanStream
@@ -25,7 +25,7 @@ from .queriers import (
 from .reasons import Evidence, cause_of_drop, consequence, is_transient, root_cause, root_causes
 from .receiver_groups import downstream_interfaces, explain_not_reported, has_member
 from .subject import TracedDatagram
-from .vxlans import outer_datagram, vxlan_of
+from .vxlans import outer_datagrams
 
 LINK_SCOPE_RULES = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
 MEMBERSHIP_RULE = "RFC 7761 section 3.1"
@@ -63,11 +63,8 @@ def crossed_links(case: TracedDatagram) -> Iterator[tuple[TracedDatagram, Direct
     for within, _ in networks(case):
         path = within.path_between()
         yield from ((within, link) for link in path)
-        for link, onward in pairwise(path):
-            if (vxlan := vxlan_of(within, link.far.device)) is not None:
-                to_many = case.stream.cast is Cast.MULTICAST
-                outer = outer_datagram(within, vxlan, link.far.port, onward.near.port, to_many=to_many)
-                yield from crossed_links(outer)
+        for outer in outer_datagrams(within, path, to_many=case.stream.cast is Cast.MULTICAST):
+            yield from crossed_links(outer)
 
 
 def _decrement_ttl(case: TracedDatagram) -> PlanStream:

@@ -23,15 +23,43 @@ def with_storm_control(case: TracedDatagram, came_in: End, hop: Hop) -> Hop:
     return replace(hop, passes=None, why=str(storm), because=(), rule="", cause=cause)
 
 
+def trace_single_packet(case: TracedDatagram, end: End) -> tuple[float, str]:
+    """Return the probability that a port's rate limit admits one more multicast packet, and the cause.
+
+    Once the streams have drained the token bucket, their next packet takes each new token.
+    """
+    if not (limit := _limit_at(case, end)):
+        return 1.0, ""
+    packets = busy_s = arrivals_per_s = 0.0
+    for stream in case.network.plan.streams:
+        if count := stream.burst * _comes_in(case, stream, end):
+            packets += count * (case.at_s - stream.start_s) / stream.period_s
+            busy_s = max(busy_s, case.at_s - stream.start_s)
+            arrivals_per_s += 1 / stream.period_s
+    if packets <= limit * busy_s + math.ceil(limit):
+        return 1.0, ""
+    return limit / (limit + arrivals_per_s), f"{_describe_limit(case, end, limit)}, which the streams exceed"
+
+
+def _limit_at(case: TracedDatagram, end: End) -> float | None:
+    config = case.network.behaviour(end.device, case.at_s, Dialect.IGMP.value)
+    limits = () if config is None else config.storm_control
+    return next((port_limit.rate_per_s for port_limit in limits if port_limit.port == end.port), None)
+
+
+def _describe_limit(case: TracedDatagram, end: End, limit: float) -> str:
+    place = case.towards(end.device, end.port)
+    rate = f"{limit:g} multicast packets per second"
+    return f"storm control on {end.device} limits port {place} to {rate} (storm_control)"
+
+
 def _trace_storm_control(case: TracedDatagram, end: End) -> Evidence:
     """Explain why storm control drops some of the multicast that enters a switch port.
 
     Return an empty string if storm control drops nothing. Probe tool traffic is not counted. If the plan has
     probe tools, drops are therefore reported even when the counted rate is below the limit.
     """
-    config = case.network.behaviour(end.device, case.at_s, Dialect.IGMP.value)
-    limits = () if config is None else config.storm_control
-    limit = next((port_limit.rate_per_s for port_limit in limits if port_limit.port == end.port), None)
+    limit = _limit_at(case, end)
     if limit is None or case.stream.cast is not Cast.MULTICAST:
         return ""
     counts = [
@@ -42,7 +70,6 @@ def _trace_storm_control(case: TracedDatagram, end: End) -> Evidence:
     exceeds_burst = burst > PortLimit(port=end.port, rate_per_s=limit).burst
     if comes_s <= limit and not exceeds_burst and not case.network.plan.tools:
         return ""
-    place = case.towards(end.device, end.port)
     if comes_s <= limit and exceeds_burst:
         load = f"{burst} packets can arrive at once, so the excess is dropped"
     elif comes_s <= limit:
@@ -50,8 +77,7 @@ def _trace_storm_control(case: TracedDatagram, end: End) -> Evidence:
     else:
         load = f"{comes_s:g} arrive per second, so the excess is dropped"
     return root_cause(
-        f"storm control on {end.device} limits port {place} to {limit:g} multicast packets per second "
-        f"(storm_control); {load}{case.cite(end.device, 'storm_control')}",
+        f"{_describe_limit(case, end, limit)}; {load}{case.cite(end.device, 'storm_control')}",
         rules.SET_BY_SCENARIO,
     )
 
@@ -61,10 +87,11 @@ def _comes_in(case: TracedDatagram, stream: PlanStream, end: End) -> int:
     if stream.cast is not Cast.MULTICAST or not stream.start_s <= case.at_s < stream.stop_s:
         return 0
     count = 0
+    is_routed = bool(case.enters_at) and case.enters_at != case.sender
     for sender in stream.senders:
         origin, overhead = _underlay_sender(case, sender, end)
         path = path_between(case.network, origin, end.device, case.at_s)
-        if not path and case.enters_at:  # The sender is behind a router, which can divide the packets.
+        if not path and is_routed:  # The sender is behind a router, which can divide the packets.
             origin = case.enters_at
             path = path_between(case.network, origin, end.device, case.at_s)
         if path and path[-1].far == end:

@@ -3,7 +3,9 @@
 The outer packet is a datagram in the underlay network and is explained like any other.
 """
 
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import pairwise
 
 from _mcast.net.protocols.firewall.packet import Direction
 from _mcast.plan.types.model import Cast, PlanVxlan
@@ -11,6 +13,7 @@ from _mcast.plan.types.overlays import HEADERS
 from .firewalls import drops_datagram
 from .hosts import explain_reverse_path_drop
 from .model import Hop, HopKind
+from .network_state import DirectedLink
 from .reasons import Evidence, root_cause, sentences
 from .subject import HEADER_BYTES, TracedDatagram
 from .tools.messages import describe_unusable_address
@@ -28,7 +31,7 @@ def vxlan_hop(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -
     to_many = case.stream.cast is Cast.MULTICAST
     sender, receiver = vxlan.hosts[came_in], vxlan.hosts[port]
     unknown = not to_many and not _know_each_other(case, vxlan, came_in, port)
-    stop = _underlay_drop(case, vxlan, came_in, port, to_many=to_many or unknown)
+    stop = underlay_drop(outer_datagram(case, vxlan, came_in, port, to_many=to_many or unknown))
     target = f"the underlay group {vxlan.group}" if to_many else receiver
     why = f"{sender} encapsulates the datagram and sends it to {target}"
     if unknown:
@@ -58,9 +61,10 @@ def trace_loss_on_vxlan(case: TracedDatagram, switch: str, came_in: str, port: s
 
     The result is empty if the VXLAN delivers these messages.
     """
-    vxlan = vxlan_of(case, switch)
-    stop = None if vxlan is None else _underlay_drop(_small(case), vxlan, came_in, port, to_many=True)
-    if vxlan is None or stop is None:
+    if (vxlan := vxlan_of(case, switch)) is None:
+        return ()
+    stop = underlay_drop(outer_datagram(_small(case), vxlan, came_in, port, to_many=True))
+    if stop is None:
         return ()
     lost = "may not reach" if stop.passes is None else "do not reach"
     text = (
@@ -78,7 +82,7 @@ def _know_each_other(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port:
     Both the start of the run and the time being explained are checked.
     """
     stops = (
-        _underlay_drop(_small(case.at(at_s)), vxlan, near, other, to_many=True)
+        underlay_drop(outer_datagram(_small(case.at(at_s)), vxlan, near, other, to_many=True))
         for at_s in (0.0, case.at_s)
         for near, other in ((came_in, port), (port, came_in))
     )
@@ -96,30 +100,39 @@ def _underlay_reasons(stop: Hop) -> tuple[str, ...]:
     return (stop.why if has_subject else f"{stop.device} {stop.why}", *stop.because)
 
 
-def _underlay_drop(
-    case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool
-) -> Hop | None:
+def underlay_drop(carrier: TracedDatagram) -> Hop | None:
     """Return the hop in the underlay network that drops the outer packet, or else the first that may.
 
     Return None if every hop forwards the packet.
     """
-    receiver = vxlan.hosts[port]
-    if to_many and receiver in vxlan.on_port:
+    receiver = carrier.receiver
+    vxlan = next(vxlan for vxlan in carrier.network.plan.vxlans if vxlan.stream == carrier.stream.number)
+    if carrier.stream.cast is Cast.MULTICAST and receiver in vxlan.on_port:
         why = (
             f"joined {vxlan.group} on an interface that is a bridge port, so the bridge takes the packets "
             "before the VXLAN device can receive them"
         )
         return Hop(kind=HopKind.RECEIVER, device=receiver, passes=False, why=why, cause=f"{receiver} {why}.")
-    if case.tracer is None:
+    if carrier.tracer is None:
         return None
-    carrier = outer_datagram(case, vxlan, came_in, port, to_many=to_many)
-    hops = (
-        _endpoint_hop(carrier, Direction.OUT),
-        *case.tracer(carrier),
-        _endpoint_hop(carrier, Direction.IN),
-    )
-    stops = [hop for hop in hops if hop.passes is False] or [hop for hop in hops if hop.passes is None]
-    return stops[0] if stops else None
+    known = carrier.network.underlay_drops
+    if (key := (carrier.stream, carrier.sender, receiver, carrier.at_s, carrier.assumed)) not in known:
+        first, last = (_endpoint_hop(carrier, direction) for direction in (Direction.OUT, Direction.IN))
+        stops = [hop for hop in (first, *carrier.tracer(carrier), last) if not hop.passes]
+        known[key] = min(stops, key=lambda hop: hop.passes is None, default=None)
+    return known[key]
+
+
+def outer_datagrams(
+    case: TracedDatagram, path: Sequence[DirectedLink], *, to_many: bool
+) -> Iterator[TracedDatagram]:
+    """Yield the outer packet for each VXLAN on a path. Unicast to an unknown MAC address is flooded."""
+    for link, onward in pairwise(path):
+        if (vxlan := vxlan_of(case, link.far.device)) is not None:
+            ports = link.far.port, onward.near.port
+            yield outer_datagram(
+                case, vxlan, *ports, to_many=to_many or not _know_each_other(case, vxlan, *ports)
+            )
 
 
 def outer_datagram(
@@ -131,6 +144,7 @@ def outer_datagram(
         case.network.plan.stream(vxlan.stream),
         cast=Cast.MULTICAST if to_many else Cast.UNICAST,
         size=case.packet + HEADERS[version] - HEADER_BYTES[version],
+        start_s=case.stream.start_s,
     )
     return replace(
         case,

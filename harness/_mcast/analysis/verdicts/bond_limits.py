@@ -18,9 +18,8 @@ def describe_bond_limit(history: History, expectation: Expectation) -> str:
     if limit or (history.has_resolved_neighbours and not history.plan.routers):
         return limit
     impairments = (item for end in history.plan.impaired_ever for item in end.impairments)
-    if not any(map(can_stop_resolution, impairments)) and not any(
-        host.address6 for host in history.plan.hosts
-    ):
+    needs_multicast = history.plan.vxlans or any(host.address6 for host in history.plan.hosts)
+    if not needs_multicast and not any(map(can_stop_resolution, impairments)):
         return ""
     return describe_unresolved_neighbour(history, expectation)
 

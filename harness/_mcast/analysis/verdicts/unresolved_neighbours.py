@@ -32,9 +32,10 @@ from _mcast.plan.types.model import (
 )
 from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.corosync import PlanCorosync
-from ..explanation.neighbours import Unresolved, drops_discovery, find_unresolved, is_cut
+from ..explanation.neighbours import Unresolved, drops_resolution, find_unresolved, is_cut
 from ..explanation.network_state import NetworkState
 from ..explanation.subject import TracedDatagram
+from ..explanation.trace import hops_between
 from ..observations.history import History
 from .host_load import end_time_s
 from .pairs import Pair, select
@@ -63,15 +64,15 @@ _Connection = list[list[_Flow]]
 
 def describe_unresolved_neighbour(history: History, expectation: Expectation) -> str:
     """State which failure of neighbour resolution could reverse a pass. Return "" if there is none."""
-    periods = chain(_faulty_periods(history.plan), _blocked_periods(history, expectation))
+    initial = NetworkState(history)
+    periods = chain(_faulty_periods(history.plan), _blocked_periods(initial, expectation))
     for since_s, start_s, until_s in periods:
         at_s = min(until_s, end_time_s(expectation)) - _INSTANT_S
         from_s = max(since_s, _sensitive_from_s(expectation, at_s - since_s))
         if at_s < max(start_s, since_s + QUEUED_S, from_s):
             continue
-        network = NetworkState(history, at_s)
         for connection in _connections(history, expectation):
-            if (found := _find_failure(network, connection, from_s, at_s)) is not None:
+            if (found := _find_failure(initial.at(at_s), connection, from_s, at_s)) is not None:
                 remedy = _name_lab(history.plan, found)
                 return f"{found.cause}; only a lab that resolves neighbours can show the effect ({remedy})"
     return ""
@@ -103,21 +104,23 @@ def _faulty_periods(plan: Plan) -> Iterator[tuple[float, float, float]]:
             yield min(faulty_since_s.values()), at_s, until_s
 
 
-def _blocked_periods(history: History, expectation: Expectation) -> Iterator[tuple[float, float, float]]:
-    """Like ``_faulty_periods``, but for the filters and snooping tables that stop neighbour discovery.
+def _blocked_periods(network: NetworkState, expectation: Expectation) -> Iterator[tuple[float, float, float]]:
+    """Like ``_faulty_periods``, but for the devices and VXLANs that stop neighbour resolution.
 
-    Such a fault begins with a step or with the traffic, and can end with any change of a snooping table.
+    Such a fault begins with a step or with any traffic, and can end with any change of a snooping table.
     """
+    history = network.history
     paths = chain.from_iterable(_connections(history, expectation))
-    flows = [flow for path in paths for flow in path if flow.stream.group.version == 6]
+    flows = [flow for path in paths for flow in path if flow.stream.group.version == 6 or history.plan.vxlans]
     from_s, end_s = _sensitive_from_s(expectation, math.inf) - QUEUED_S, end_time_s(expectation)
-    starts_s = {flow.stream.start_s for flow in flows}
-    times_s = {at_s for at_s in (*starts_s, *(step.at_s for step in history.steps)) if at_s < end_s}
+    changes_s = {flow.stream.start_s for flow in flows}
+    changes_s.update(stream.stop_s for stream in history.plan.streams)  # ends an excess at a rate limit
+    times_s = {at_s for at_s in (*changes_s, *(step.at_s for step in history.steps)) if at_s < end_s}
     since_s = math.inf
     for start_s, until_s in pairwise((*sorted(times_s), end_s) if flows else ()):
         last_s = until_s - _INSTANT_S
         samples_s = {min(max(start_s + PROBES_S, from_s), last_s), last_s}
-        if last_s < from_s or not any(_is_blocked(history, flows, at_s) for at_s in samples_s):
+        if last_s < from_s or not any(_is_blocked(network.at(at_s), flows, at_s) for at_s in samples_s):
             since_s = math.inf
             continue
         since_s = min(since_s, start_s)
@@ -128,17 +131,19 @@ def _blocked_periods(history: History, expectation: Expectation) -> Iterator[tup
             yield since_s, *period
 
 
-def _is_blocked(history: History, flows: list[_Flow], at_s: float) -> bool:
-    """Return whether a device stops the neighbour discovery of any flow."""
-    network = NetworkState(history, at_s)
-    depends_on_sender = has_packet_filters(history.plan) or history.plan.linux_hosts
+def _is_blocked(network: NetworkState, flows: list[_Flow], at_s: float) -> bool:
+    """Return whether a device or a VXLAN stops the neighbour resolution of any flow."""
+    plan = network.history.plan
+    depends_on_sender = has_packet_filters(plan) or plan.linux_hosts
     is_dropped: dict[tuple[str, str], bool] = {}
     for flow in flows:
         case = _traced(network, flow, at_s)
         # Snooping treats all senders on a switch alike, which saves most traces of a large mesh.
         key = case.sender if depends_on_sender else network.hosts[case.sender].switch, flow.receiver
+        if flow.stream.group.version == 4:  # only the underlay between the two switches can drop ARP
+            key = network.hosts[case.sender].switch, network.hosts[flow.receiver].switch
         if key not in is_dropped:
-            is_dropped[key] = drops_discovery(case)
+            is_dropped[key] = drops_resolution(case)
         if is_dropped[key] and any(find_unresolved(case)):
             return True
     return False
@@ -195,7 +200,12 @@ def _traced(network: NetworkState, flow: _Flow, at_s: float) -> TracedDatagram:
     address = network.hosts[flow.receiver].unicast_for(flow.stream.group)
     egress = network.routes.interface(network.hosts[flow.sender], address)
     return TracedDatagram(
-        network=network, stream=flow.stream, sender=egress, receiver=flow.receiver, at_s=at_s
+        network=network,
+        stream=flow.stream,
+        sender=egress,
+        receiver=flow.receiver,
+        at_s=at_s,
+        tracer=hops_between,
     )
 
 
