@@ -1,6 +1,6 @@
 """Find the senders of a plan that fragment their datagrams, and the hosts that reassemble them."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..net.protocols.fragments import packet_sizes
@@ -17,10 +17,10 @@ class FragmentedFlow:
     receivers: tuple[str, ...]
 
 
-def fragmented_flows(plan: Plan) -> Iterator[FragmentedFlow]:
-    """Yield the flows whose datagrams exceed the sender's MTU."""
+def fragmented_flows(plan: Plan, streams: Iterable[PlanStream] | None = None) -> Iterator[FragmentedFlow]:
+    """Yield the flows whose datagrams exceed the sender's MTU. ``streams`` defaults to those of the plan."""
     joins = [action for action in plan.actions if action.kind is ActionKind.JOIN]
-    for stream in plan.streams:
+    for stream in plan.streams if streams is None else streams:
         for sender in stream.senders:
             sizes = packet_sizes(stream.size, plan.host(sender).mtu, stream.group.version)
             if len(sizes) == 1:

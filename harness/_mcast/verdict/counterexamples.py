@@ -40,6 +40,7 @@ SUBJECT_PARAMETERS = {
     Code.REDUCED_TRAFFIC: ("traffic",),
     Code.RANDOM_OUTCOME: ("traffic",),
     Code.KERNEL_VERSION: ("switch", "node"),
+    Code.REASSEMBLY_MEMORY: ("switch",),
     Code.PROFILE_VALUE: ("profile", "setting"),
     Code.BUILT_IN_PROGRAM: ("traffic", "subject"),
 }

@@ -1,10 +1,13 @@
 """A lab filters the later fragments of a datagram as Linux does."""
 
+import sys
+
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from multicast_harness import run_scenario
+from support.scenarios import bridge_memory
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 
@@ -35,12 +38,37 @@ network:
 traffic: {feed: {group: 239.1.1.2, port: 5405, senders: a, receivers: b, size: 4000}}
 expect: [{deliver: feed, result: all}]
 """
+PROGRAMS = """\
+scenario: A program sends fragments to a host that accepts only some ports
+duration: 4s
+network:
+  switches: {{sw: {{profile: unmanaged}}}}
+  nodes: {{a: {{on: sw}}, b: {{on: sw, {firewall}}}}}
+programs:
+  sender: {{on: a, run: [{python}, -c, "{send}"], may_exit: true}}
+  receiver: {{on: b, run: [{python}, -uc, "{receive}"], may_exit: true}}
+  {loader}
+expect: [{{prints: receiver, line: received}}]
+"""
+SEND = (
+    "import socket, time; s = socket.socket(type=socket.SOCK_DGRAM); "
+    "[(s.sendto(bytes(SIZE), ('239.1.1.2', 5405)), time.sleep(1)) for _ in range(4)]"
+)
+RECEIVE = (
+    "import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('', 5405)); "
+    "s.setsockopt(0, socket.IP_ADD_MEMBERSHIP, bytes([239, 1, 1, 2, 0, 0, 0, 0])); "
+    "s.recv(1); print('received')"
+)
+LOW_PORTS = (
+    "table inet t { chain p { type filter hook prerouting priority 0; "
+    "udp dport 0-6000 accept; meta l4proto udp drop; }; }"
+)
 
 
 def run(folder, text):
     file = folder / "fragments.scenario.yaml"
     file.write_text(text)
-    return run_scenario(file, backend="virtual", folder=folder)
+    return run_scenario(file, backend="virtual", folder=folder, allow_programs=True)
 
 
 @pytest.mark.parametrize(("tool", "prefix"), [("iptables", "239.1.1."), ("ip6tables", "ff15::")])
@@ -66,3 +94,35 @@ def test_port_rule_for_later_fragments_never_passes_and_is_named(tmp_path):
         assert "udp dport != 5405 drop" in outcome.verdicts[0].cause
     else:
         assert [item.code for item in outcome.counterexamples] == [AssumptionCode.KERNEL_VERSION]
+
+
+@pytest.mark.parametrize(("size", "is_loaded_by_program"), [(4000, False), (4000, True), (1000, False)])
+def test_port_rule_for_the_fragments_of_a_program_never_passes(tmp_path, size, is_loaded_by_program):
+    """An older kernel reads the zeros of the payload as a low port, and a newer kernel finds no port."""
+    loader = f'loader: {{on: b, run: [nft, "{LOW_PORTS}"], may_exit: true}}'
+    text = PROGRAMS.format(
+        python=sys.executable,
+        send=SEND.replace("SIZE", str(size)),
+        receive=RECEIVE,
+        firewall="" if is_loaded_by_program else f'firewall: {{nft: "{LOW_PORTS}"}}',
+        loader=loader if is_loaded_by_program else "",
+    )
+    outcome = run(tmp_path, text)
+    if size == 1000:
+        assert outcome.exit_code == 0
+    elif outcome.status is Status.PASSED:
+        assert [item.code for item in outcome.counterexamples] == [AssumptionCode.KERNEL_VERSION]
+    else:
+        assert "meta l4proto udp drop" in outcome.verdicts[0].cause
+
+
+@pytest.mark.parametrize("name", bridge_memory.CASES)
+def test_incomplete_datagrams_fill_the_memory_of_a_real_bridge(tmp_path, name):
+    changes, is_dropped = bridge_memory.CASES[name]
+    outcome = run(tmp_path, bridge_memory.scenario(changes, is_real=True))
+    assert outcome.status is (Status.FAILED if is_dropped else Status.PASSED)
+
+
+def test_lab_withholds_the_pass_if_a_real_bridge_would_be_full(tmp_path):
+    outcome = run(tmp_path, bridge_memory.scenario({}))
+    assert AssumptionCode.REASSEMBLY_MEMORY in {item.code for item in outcome.counterexamples}

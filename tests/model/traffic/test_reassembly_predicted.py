@@ -7,6 +7,7 @@ from _mcast.analysis.verdicts.judge import judge
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
+from support.scenarios import bridge_memory
 from support.scenarios.predicted import plan_of, records_of
 from support.scenarios.reassembly_cases import scenario_text
 
@@ -161,3 +162,12 @@ def test_later_fragments_that_pass_a_bridge_firewall_fill_the_memory(tmp_path, t
     )
     (verdict,) = predict(plan).outcome.verdicts
     assert verdict.status is expected
+
+
+@pytest.mark.parametrize("name", bridge_memory.CASES)
+def test_pass_is_withheld_only_if_the_memory_of_a_real_bridge_fills(tmp_path, name):
+    changes, is_dropped = bridge_memory.CASES[name]
+    outcome = predict(plan_of(tmp_path, bridge_memory.scenario(changes))).outcome
+    assert outcome.status is Status.PASSED
+    found = [item for item in outcome.counterexamples if item.code is AssumptionCode.REASSEMBLY_MEMORY]
+    assert [item.parameter("switch") for item in found] == (["br0"] if is_dropped else [])

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from _mcast.net.protocols.fragments import MAX_DISTANCE
+from _mcast.plan.resolve.device_names import chassis_of
 from _mcast.plan.types.impairment import Impairment
 from .firewalls import describe_changers
 from .hosts import describe_full_reassembly
@@ -50,6 +51,21 @@ def with_reassembly(case: TracedDatagram, hop: Hop, delivered: bool | None) -> H
     )
     cause = sentences(case.network, because, f"{hop.device} {why}")
     return replace(hop, passes=None, why=why, because=(because,), cause=cause)
+
+
+def may_arrive_incomplete(case: TracedDatagram, bridge: str) -> bool:
+    """Return whether a datagram's path can leave a bridge with fragments that complete no datagram."""
+    assert case.tracer is not None
+    hops = list(case.tracer(case))
+    if bridge not in (devices := [chassis_of(hop.device) for hop in hops]):
+        return False
+    before = hops[: devices.index(bridge)]
+    if (stop := next((hop for hop in before if hop.passes is False), None)) is not None:
+        # A size limit passes the small last fragment, and a stateless port rule passes all but the first.
+        remainder = list(case.tracer(replace(case, stream=replace(case.stream, size=0, port=0))))
+        is_stateless = stop.kind is not HopKind.SWITCH or not case.network.switches[stop.device].reassembles
+        return is_stateless and all(hop.passes is not False for hop in remainder[: len(before)])
+    return any(hop.passes is None for hop in before) or any(item.duplicate for _, item in _impairments(case))
 
 
 def _impairments(case: TracedDatagram) -> Iterator[_Impaired]:

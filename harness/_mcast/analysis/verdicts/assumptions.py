@@ -49,11 +49,11 @@ from .model import Status, Verdict
 from .paths import networks_until
 from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
-from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
+from .reassembly import bridge_memory_assumptions, reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
 lazy from .bulk_flows import idle_flow_assumptions
 lazy from .defaults.pim_hellos import with_pim_evidence
-lazy from .filters.later_fragments import fragment_assumptions
+lazy from .filters.later_fragments import evaluated_flows, fragment_assumptions
 lazy from .races.cluster_races import ClusterRaces
 
 _TOKEN_RETRANSMITS = 4.2
@@ -96,12 +96,13 @@ class Selector:
     def _counterexamples_of_traffic(
         self, expectation: Expectation, tool: PlanTool | None
     ) -> Iterator[Assumption]:
-        """Yield the findings about idle bulk flows, and about fragments that kernels filter differently."""
+        """Yield the findings about idle bulk flows, and about fragments that a real firewall may drop."""
         if self._plan.bulk:
             from_s = _evaluated(self._history, expectation).from_s
             yield from idle_flow_assumptions(self._history, expectation, from_s)
-        if self._may_use_nft:
-            yield from fragment_assumptions(self._plan, expectation, tool)
+        if self._has_firewalls and (flows := list(evaluated_flows(self._history, expectation, tool))):
+            yield from fragment_assumptions(self._history, flows, end_time_s(expectation))
+            yield from bridge_memory_assumptions(self._history, expectation, flows)
 
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
         """Yield an assumption for each random value or race that could reverse a verdict."""
@@ -236,11 +237,11 @@ class Selector:
         return self._domains[evaluated, protocol]
 
     @cached_property
-    def _may_use_nft(self) -> bool:
+    def _has_firewalls(self) -> bool:
         plan = self._plan
-        if plan.linux_hosts or any(rule.tool == "nft" for host in plan.hosts for rule in host.firewall):
+        if plan.linux_hosts or self._history.multicast or any(host.firewall for host in plan.hosts):
             return True
-        return any(item.older_fragment_rules for switch in plan.switches_ever for item in switch.filters)
+        return any(switch.filters or switch.reassembles for switch in plan.switches_ever)
 
     @cached_property
     def _is_predicted(self) -> bool:

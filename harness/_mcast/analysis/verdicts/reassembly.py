@@ -3,7 +3,8 @@
 The model estimates the size of the kernel's buffers, which differs between kernels and drivers. An
 accelerated lab rounds the timeout to whole seconds. Both limits matter only if the lost datagrams and the
 duplicated fragments of one timeout could fill a host's memory. A lab does not scale the timeout for a host
-that receives fragments only from a probe tool or a cluster.
+that receives fragments only from a probe tool or a cluster. Neither the model nor a lab reassembles at a
+bridge with a ``forward_firewall``, whose memory all senders share.
 """
 
 import math
@@ -18,14 +19,25 @@ from _mcast.net.protocols.fragments import (
     packet_sizes,
     scaled_timeout_s,
 )
-from _mcast.plan.fragmented_flows import FragmentedFlow
-from _mcast.plan.types.model import Audience, Plan, Subject
+from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
+from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectDelivery, Plan, Subject
 from _mcast.plan.types.tools import PlanTool
+from _mcast.verdict.counterexamples import as_counterexample
+from ..explanation.fragments import may_arrive_incomplete
+from ..explanation.network_state import NetworkState
+from ..explanation.subject import TracedDatagram
+from ..explanation.trace import hops_between
 from ..observations.history import History
+from .host_load import end_time_s
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """The margin allows for other random losses, and for drivers with somewhat larger buffers."""
 _STEP_S = 1.0
+_INSTANT_S = 1e-6
+_BRIDGE_REASON = (
+    "incomplete datagrams may fill the reassembly memory of {}, whose firewall tracks connections; a real "
+    'bridge then drops all fragments, so avoid fragments or build the bridge with "linux" commands'
+)
 
 
 def reassembly_assumptions(
@@ -79,6 +91,52 @@ def tool_reassembly_assumptions(
         if own_bytes + stream_bytes > _CRITICAL_BYTES:
             yield _assumption(plan, receiver, timeout_s, default_s)
             return
+
+
+def bridge_memory_assumptions(
+    history: History, expectation: Expectation, evaluated: Sequence[FragmentedFlow]
+) -> Iterator[Assumption]:
+    """Yield a counterexample for each bridge whose memory can be full while fragments are evaluated."""
+    if isinstance(expectation, ExpectDelivery) and expectation.loss_at_most == 1:
+        return
+    plan, until_s = history.plan, end_time_s(expectation)
+    from_s = expectation.subject.from_s if hasattr(expectation, "subject") else 0.0
+    versions = {flow.stream.group.version for flow in evaluated}
+    bridges = {item.chassis: item.reassembles for item in plan.switches_ever}
+    for bridge, tracked in bridges.items():
+        if any(
+            _fills_bridge(history, bridge, version, from_s, until_s)
+            for version in versions.intersection(tracked)
+        ):
+            reason = _BRIDGE_REASON.format(bridge)
+            finding = AssumptionCode.REASSEMBLY_MEMORY.assumption(file=str(plan.file), reason=reason)
+            yield as_counterexample(finding, switch=bridge)
+
+
+def _fills_bridge(history: History, bridge: str, version: int, from_s: float, until_s: float) -> bool:
+    """Return whether the datagrams that no host behind a bridge has received can fill its memory."""
+    network, timeout_s = NetworkState(history, until_s), REASSEMBLY_TIMEOUT_S[version]
+    attached = [host.name for host in network.plan.hosts if network.switches[host.switch].chassis == bridge]
+    used = dict.fromkeys((*range(int(from_s), int(until_s)), until_s), 0)
+    for flow in (flow for flow in fragmented_flows(history.plan) if flow.stream.group.version == version):
+        stream, end_s = flow.stream, min(until_s, flow.stream.stop_s)
+        times_s = [end_s, *(step.at_s for step in history.steps if stream.start_s < step.at_s < end_s)]
+        behind = []
+        # A bridge also reassembles the flooded datagrams that none of its hosts has requested.
+        for name in {*flow.receivers, *(attached if stream.cast is Cast.MULTICAST else ())} - {flow.sender}:
+            case = TracedDatagram(
+                network=network,
+                stream=stream,
+                sender=flow.sender,
+                receiver=name,
+                at_s=end_s,
+                tracer=hops_between,
+            )
+            if any(may_arrive_incomplete(case.at(at_s - _INSTANT_S), bridge) for at_s in times_s):
+                behind.append(name)
+        for at_s in used if behind else ():
+            used[at_s] += min(_lost_bytes(history, [flow], name, at_s - timeout_s, at_s) for name in behind)
+    return max(used.values()) > _CRITICAL_BYTES
 
 
 def _largest_datagram(plan: Plan, tool: PlanTool) -> tuple[int, ...]:

@@ -46,9 +46,9 @@ def plan_bridge_firewalls(
     entries: Mapping[str, SwitchEntry],
     errors: ErrorCollector,
     sources: Sequence[IPv4Network | IPv6Network],
-) -> dict[str, list[SwitchFilter]]:
-    """Return the packet filters for the bridges that have a ``forward_firewall`` setting, keyed by broadcast
-    domain. ``sources`` lists the addresses from which hosts can send, apart from the bridge's own subnet.
+) -> dict[str, PlanSwitch]:
+    """Return the broadcast domains that have a ``forward_firewall`` setting with their filters, keyed by
+    name. ``sources`` lists the addresses from which hosts can send, apart from the bridge's own subnet.
     """
     nodes = {_node_of(port) for switch in switches for port in switch.ports}
     firewalls: dict[str, _Firewall | None] = {}
@@ -60,7 +60,8 @@ def plan_bridge_firewalls(
         if switch.chassis not in firewalls:
             firewalls[switch.chassis] = _load(switch, entry, entry.written.forward_firewall, nodes, errors)
         if (firewall := firewalls[switch.chassis]) is not None:
-            found[switch.name] = list(firewall.filters(switch, sources))
+            filters = tuple(firewall.filters(switch, sources))
+            found[switch.name] = replace(switch, filters=filters, reassembles=firewall.tracked_versions)
     return found
 
 
@@ -111,6 +112,7 @@ class _Firewall:
         ruleset: Ruleset,
         errors: ErrorCollector,
     ) -> None:
+        self.tracked_versions = tuple(filter(ruleset.uses_conntrack, (4, 6)))
         self._bridge = bridge
         self._written = written
         self._ruleset = ruleset

@@ -41,7 +41,7 @@ def apply_port_filters(
     addresses = [IPv4Network(host.address) for host in hosts]
     firewalls = plan_bridge_firewalls(switches, entries, errors, (*addresses, subnet6, _LINK_LOCAL))
     filtered = []
-    for switch in switches:
+    for switch in (firewalls.get(switch.name, switch) for switch in switches):
         entry = entries.get(switch.chassis)
         if entry is None or switch.is_bond:
             filtered.append(switch)
@@ -50,7 +50,7 @@ def apply_port_filters(
             *acls.filters(switch, entry),
             *_protected_ports(switch, entry, errors),
             *private.get(switch.name, ()),
-            *firewalls.get(switch.name, ()),
+            *switch.filters,
         )
         filtered.append(replace(switch, filters=filters))
     return tuple(filtered)

@@ -125,6 +125,8 @@ class PlanSwitch:
 
     A frame must pass every filter.
     """
+    reassembles: tuple[int, ...] = optional(())
+    """The IP versions for which the bridge's firewall tracks connections, and so reassembles fragments."""
     possible_roots: tuple[str, ...] = optional(())
     """The switches that may be its root bridge at the start, if the forward delay depends on the root."""
     is_pass_through: bool = optional(False)

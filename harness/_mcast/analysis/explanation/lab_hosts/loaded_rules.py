@@ -2,11 +2,12 @@
 
 from dataclasses import replace
 
+from _mcast.analysis.observations.multicast import FiltersSeen
 from _mcast.net.protocols.firewall.packet import Direction, Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.plan.router_rules import RouterFirewall, firewall_at, has_only_rules
 from _mcast.plan.types.devices import HostCommand
-from _mcast.plan.types.model import PlanHost
+from _mcast.plan.types.model import Plan, PlanHost
 from ..subject import TracedDatagram
 
 
@@ -43,12 +44,16 @@ def loaded_firewall(case: TracedDatagram, node: str) -> RouterFirewall | None:
     """Return the rules of a node at the traced time, or None if they are unknown."""
     if not _runs_programs(case, node):
         return firewall_at(case.network.plan, node, case.at_s)
-    if (seen := case.recorded_filters(node)) is None:
-        return None
+    seen = case.recorded_filters(node)
+    return None if seen is None else recorded_firewall(case.network.plan, seen)
+
+
+def recorded_firewall(plan: Plan, seen: FiltersSeen) -> RouterFirewall:
+    """Return the rules that a lab has listed on a node."""
     commands = []
     for tool, text in zip(seen.tools, seen.rules, strict=False):
         commands.append(HostCommand((tool, "-f", "-") if tool == "nft" else (tool,), text))
-    return RouterFirewall(case.network.plan, node, commands)
+    return RouterFirewall(plan, seen.host, commands)
 
 
 def _runs_programs(case: TracedDatagram, node: str) -> bool:

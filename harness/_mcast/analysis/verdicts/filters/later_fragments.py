@@ -3,22 +3,27 @@
 Linux 7.2 finds none, and the model follows it. Linux 6.1 to 6.18 read unrelated bytes instead.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace
+from itertools import chain, permutations
 
+from _mcast.analysis.explanation.lab_hosts.loaded_rules import recorded_firewall
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.observations.history import History
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
-from _mcast.net.protocols.fragments import packet_sizes
+from _mcast.net.protocols.fragments import udp_payload
+from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
 from _mcast.plan.router_rules import command_histories, firewall_at
 from _mcast.plan.types.filtering import dropping_rule
 from _mcast.plan.types.filters import SwitchFilter
-from _mcast.plan.types.model import Audience, Cast, Expectation, Plan, PlanHost, PlanStream, Subject
+from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectProgram, PlanHost, PlanStream, Subject
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
-from ..host_load import end_time_s
+lazy from _mcast.analysis.explanation.programs.datagram import ObservedDatagram
 from ..paths import networks_until, reachable_switches
 
 _REASON = (
@@ -27,27 +32,48 @@ _REASON = (
 )
 
 
-def fragment_assumptions(plan: Plan, expectation: Expectation, tool: PlanTool | None) -> Iterator[Assumption]:
-    """Yield a counterexample for each firewall whose verdict on evaluated datagrams depends on the kernel."""
+def evaluated_flows(
+    history: History, expectation: Expectation, tool: PlanTool | None
+) -> Iterator[FragmentedFlow]:
+    """Yield the fragmented flows on which an expectation depends."""
     subject: Subject | None = getattr(expectation, "subject", None)
-    streams = tool.answers() if tool else () if subject is None else map(plan.stream, subject.streams)
-    found: dict[tuple[str, str], str] = {}
-    for stream in streams:
-        joined = (action.target for action in plan.actions if action.stream == stream.number and not tool)
-        receivers = (*stream.receivers, *joined)
+    streams = [] if subject is None else list(map(history.plan.stream, subject.streams))
+    if tool is not None:
+        streams = [replace(stream, size=tool.largest_payload) for stream in tool.answers()]
+    elif isinstance(expectation, ExpectProgram):
+        streams = list(_observed_streams(history, expectation.until_s))
+    for flow in fragmented_flows(history.plan, streams):
         if subject is not None and subject.audience is Audience.NAMED:
-            receivers = subject.names
-        for sender in map(plan.host, stream.senders):
-            sizes = packet_sizes(
-                tool.largest_payload if tool else stream.size, sender.mtu, stream.group.version
-            )
-            if len(sizes) <= 1:
-                continue
-            for name in receivers:
-                if name != sender.name:
-                    packet = _packet(stream, sender, plan.host(name), sizes)
-                    devices = _differing_devices(plan, packet, plan.host(name), end_time_s(expectation))
-                    found |= dict.fromkeys(devices, stream.name)
+            yield replace(flow, receivers=tuple(name for name in subject.names if name != flow.sender))
+        else:
+            yield flow
+
+
+def _observed_streams(history: History, until_s: float) -> Iterator[PlanStream]:
+    """Yield a stream for the largest datagram from each host with programs to each member of its group."""
+    network = NetworkState(history)
+    for log, other in permutations(history.multicast.values(), 2):
+        mtu = min(host.mtu for host in history.plan.interfaces_of(log.host))
+        joined = {group for sample in other.samples for group in sample.groups}
+        records = sorted(chain.from_iterable(log.sent.values()), key=lambda seen: seen.max_size)
+        largest = {(seen.channel, seen.interface): seen for seen in records if seen.first_s <= until_s}
+        for seen in largest.values():
+            if seen.group in joined and seen.max_size > udp_payload(mtu, 6):
+                datagram = ObservedDatagram(network, replace(seen, size=seen.max_size), other.host)
+                if (derived := datagram.as_stream(has_arrived=True)) is not None:
+                    yield replace(derived[1], receivers=derived[1].watchers)
+
+
+def fragment_assumptions(
+    history: History, flows: Iterable[FragmentedFlow], until_s: float
+) -> Iterator[Assumption]:
+    """Yield a counterexample for each firewall whose verdict on evaluated datagrams depends on the kernel."""
+    plan = history.plan
+    found: dict[tuple[str, str], str] = {}
+    for flow in flows:
+        for receiver in map(plan.host, flow.receivers):
+            packet = _packet(flow.stream, plan.host(flow.sender), receiver, flow.sizes)
+            found |= dict.fromkeys(_differing_devices(history, packet, receiver, until_s), flow.stream.name)
     for (kind, name), traffic in found.items():
         reason = _REASON.format(name, traffic)
         finding = AssumptionCode.KERNEL_VERSION.assumption(file=str(plan.file), reason=reason)
@@ -63,9 +89,10 @@ def _packet(stream: PlanStream, sender: PlanHost, receiver: PlanHost, sizes: tup
 
 
 def _differing_devices(
-    plan: Plan, packet: Packet, receiver: PlanHost, until_s: float
+    history: History, packet: Packet, receiver: PlanHost, until_s: float
 ) -> Iterator[tuple[str, str]]:
     """Yield the kind and the name of each device before a receiver at which the kernels disagree."""
+    plan = history.plan
     for network in networks_until(plan, until_s):
         for name in sorted(reachable_switches(network, (network.host(receiver.name).switch,))):
             switch = network.switch(name)
@@ -74,8 +101,11 @@ def _differing_devices(
     routed = ((plan.host(route.came_in), plan.host(route.goes_out).interface) for route in plan.routes)
     for host, egress in ((receiver, ""), *routed):
         newer_packet = replace(packet, interface=host.interface)
-        for at_s in (at_s for at_s, _ in command_histories(plan, host.owner) if at_s <= until_s):
-            evaluate = firewall_at(plan, host.owner, at_s).evaluate
+        times_s = (at_s for at_s, _ in command_histories(plan, host.owner) if at_s <= until_s)
+        firewalls = [firewall_at(plan, host.owner, at_s) for at_s in times_s]
+        if (log := history.multicast.get(host.owner)) is not None:
+            firewalls += (recorded_firewall(plan, seen) for seen in log.filters if seen.since_s <= until_s)
+        for evaluate in (firewall.evaluate for firewall in firewalls):
             with suppress(UnsupportedRuleError):
                 older_packet = replace(newer_packet, on_older_kernel=True)
                 if evaluate(newer_packet, egress).passes != evaluate(older_packet, egress).passes:
