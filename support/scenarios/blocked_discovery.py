@@ -90,6 +90,7 @@ WORKING = {
     "solicitation from the peer": _switched(_QUERIER, steps=_FLAP, from_s=53),
     "IPv6 underlay": _overlay(_UNMANAGED, underlay="ff15::5", group="ff15::1"),
     "resolved before the underlay group expires": _overlay(_NO_IGMP_QUERIER, from_s=71),
+    "ARP request from the peer": _overlay(_UNMANAGED + ", storm_control: {p1: 0/s}", from_s=71),
     "resolved before the storm": _switched(_LIMITED, other=_STORM.replace("rate", "start: 5s, rate")),
     "storm below the limit": _switched(_LIMITED.replace("1/s", "50/s"), **_IN_STORM),
     "ARP in a storm": _switched(_LIMITED, group=_IPV4, **_IN_STORM),

@@ -155,14 +155,14 @@ def drops_resolution(case: TracedDatagram) -> bool:
 
 
 def _learns_from_peer(case: TracedDatagram, since_s: float) -> bool:
-    """Return whether a host learns the address of its peer from a solicitation of that peer.
+    """Return whether a host learns the address of its peer from a request of that peer.
 
     The peer must send unicast too, and have no entry itself at ``since_s``.
     """
     network, stream = case.network, case.stream
     sender, peer = network.hosts[case.enters_at], network.hosts[case.receiver]
     is_mutual = {sender.owner, peer.owner} <= {network.hosts[name].owner for name in stream.senders}
-    if not is_mutual or unicast_traffic(network.plan).get(stream.name) != 6:
+    if not is_mutual or stream.name not in unicast_traffic(network.plan):
         return False
     resets = (step.action for step in network.steps if step.at_s == since_s and step.action.kind in _RESETS)
     if since_s > stream.start_s and all(peer.name not in action.devices for action in resets):
