@@ -12,21 +12,13 @@ from typing import assert_never
 
 from . import ethernet, igmp, ipv4, ipv6, mld, pim
 from .malformed import Malformed
-from .membership import Address, GroupRecord, Leave, Message, Query, RecordReport, RecordType, Report
+from .membership import Address, GroupRecord, Leave, Message, Query, RecordReport, Report
 
 _ARP = struct.Struct("!HHBBH6s4s6s4s")
 _ARP_REQUEST = 1
 _PORTS = struct.Struct("!HH")
 _ICMP, _TCP, _UDP = 1, 6, 17
 _UDP_HEADER, _TCP_OFFSET_AT = 8, 12
-_TYPES = {
-    RecordType.IS_IN: "is_in",
-    RecordType.IS_EX: "is_ex",
-    RecordType.TO_IN: "to_in",
-    RecordType.TO_EX: "to_ex",
-    RecordType.ALLOW: "allow",
-    RecordType.BLOCK: "block",
-}
 
 
 def text(frame: bytes) -> str:
@@ -120,7 +112,7 @@ def _mld(message: Message) -> str:
 
 def _records(records: tuple[GroupRecord, ...]) -> str:
     formatted = "".join(
-        f" [gaddr {record.group} {_TYPES[record.type]}{_sources(record.sources) or ' { }'}]"
+        f" [gaddr {record.group} {record.type.name.lower()}{_sources(record.sources) or ' { }'}]"
         for record in records
     )
     return f"{len(records)} group record(s){formatted}"

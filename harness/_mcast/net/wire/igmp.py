@@ -17,7 +17,7 @@ from . import ethernet, ipv4
 from .checksum import checksum, with_checksum
 from .malformed import Malformed, UnknownType
 from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report, addresses
-from .records import count_field, decode_addresses, decode_records, encode_addresses, encode_records
+from .records import count_field, decode_query_tail, decode_records, encode_query_tail, encode_records
 from .timecode import SHORT, whole_units
 
 ALL_HOSTS = IPv4Address("224.0.0.1")
@@ -27,7 +27,6 @@ ALL_V3_ROUTERS = IPv4Address("224.0.0.22")
 _NO_GROUP = IPv4Address(0)
 _TYPE_QUERY, _TYPE_REPORT_V1, _TYPE_REPORT_V2, _TYPE_LEAVE, _TYPE_REPORT_V3 = 0x11, 0x12, 0x16, 0x17, 0x22
 _BASE = struct.Struct("!BBH4s")
-_QUERY_V3_TAIL = struct.Struct("!BBH")
 _REPORT_V3 = struct.Struct("!BBHHH")
 _LONGEST_CODE_V2 = 255
 _V1_RESPONSE_S = 10.0  # RFC 2236 section 4: a code of 0 is version 1 and means 100 tenths
@@ -201,14 +200,7 @@ def _encode_query(query: Query) -> bytes:
     head = _BASE.pack(_TYPE_QUERY, _response_code(query.max_response_s, query.version), 0, group)
     if query.version != 3:
         return head
-    robustness = query.robustness if query.robustness <= 7 else 0  # RFC 9776 section 4.1.6
-    flags = (0x08 if query.suppress else 0) | robustness
-    interval = SHORT.encode(whole_units(query.query_interval_s, 1))
-    return (
-        head
-        + _QUERY_V3_TAIL.pack(flags, interval, count_field(query.sources))
-        + encode_addresses(query.sources)
-    )
+    return head + encode_query_tail(query)
 
 
 def _decode_query(data: bytes, code: int, group: IPv4Address) -> Query:
@@ -218,19 +210,8 @@ def _decode_query(data: bytes, code: int, group: IPv4Address) -> Query:
         if code == 0:
             return Query(version=1)
         return Query(version=2, group=named, max_response_s=code / 10)
-    if len(data) < _BASE.size + _QUERY_V3_TAIL.size:
-        msg = f"invalid IGMP query length of {len(data)} bytes"
-        raise Malformed(msg)
-    flags, interval, count = _QUERY_V3_TAIL.unpack_from(data, _BASE.size)
-    return Query(
-        version=3,
-        group=named,
-        max_response_s=SHORT.decode(code) / 10,
-        sources=decode_addresses(data, _BASE.size + _QUERY_V3_TAIL.size, count, IPv4Address),
-        robustness=flags & 0x07,
-        query_interval_s=float(SHORT.decode(interval)),
-        suppress=bool(flags & 0x08),
-    )
+    head = Query(version=3, group=named, max_response_s=SHORT.decode(code) / 10)
+    return decode_query_tail(data, _BASE.size, IPv4Address, head)
 
 
 def _response_code(seconds: float, version: int) -> int:

@@ -18,8 +18,8 @@ from . import ethernet, ipv6
 from .checksum import checksum, pseudo_header, with_checksum
 from .malformed import Malformed, UnknownType
 from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report, addresses
-from .records import count_field, decode_addresses, decode_records, encode_addresses, encode_records
-from .timecode import LONG, SHORT, whole_units
+from .records import count_field, decode_query_tail, decode_records, encode_query_tail, encode_records
+from .timecode import LONG, whole_units
 
 ALL_NODES = IPv6Address("ff02::1")
 ALL_ROUTERS = IPv6Address("ff02::2")
@@ -31,7 +31,6 @@ TYPES = (_TYPE_QUERY, _TYPE_REPORT_V1, _TYPE_DONE, _TYPE_REPORT_V2)
 """The ICMPv6 types that belong to MLD."""
 _TYPE_OCTETS = tuple(bytes([kind]) for kind in TYPES)
 _BASE = struct.Struct("!BBHHH16s")
-_QUERY_V2_TAIL = struct.Struct("!BBH")
 _REPORT_V2 = struct.Struct("!BBHHH")
 _LONGEST_DELAY_V1 = 65535
 _HOP_LIMIT = 1
@@ -191,14 +190,7 @@ def _encode_query(query: Query) -> bytes:
         if query.sources or query.robustness or query.query_interval_s or query.suppress:
             raise ValueError("sources, robustness, the query interval and the S flag require MLDv2")
         return head
-    robustness = query.robustness if query.robustness <= 7 else 0  # RFC 9777 section 5.1.8
-    flags = (0x08 if query.suppress else 0) | robustness
-    interval = SHORT.encode(whole_units(query.query_interval_s, 1))
-    return (
-        head
-        + _QUERY_V2_TAIL.pack(flags, interval, count_field(query.sources))
-        + encode_addresses(query.sources)
-    )
+    return head + encode_query_tail(query)
 
 
 def _decode_query(data: bytes, code: int, group: IPv6Address) -> Query:
@@ -206,19 +198,8 @@ def _decode_query(data: bytes, code: int, group: IPv6Address) -> Query:
     named = None if group == _NO_GROUP else group
     if len(data) == _BASE.size:
         return Query(version=1, group=named, max_response_s=code / 1000)
-    if len(data) < _BASE.size + _QUERY_V2_TAIL.size:
-        msg = f"invalid MLD query length of {len(data)} bytes"
-        raise Malformed(msg)
-    flags, interval, count = _QUERY_V2_TAIL.unpack_from(data, _BASE.size)
-    return Query(
-        version=2,
-        group=named,
-        max_response_s=LONG.decode(code) / 1000,
-        sources=decode_addresses(data, _BASE.size + _QUERY_V2_TAIL.size, count, IPv6Address),
-        robustness=flags & 0x07,
-        query_interval_s=float(SHORT.decode(interval)),
-        suppress=bool(flags & 0x08),
-    )
+    head = Query(version=2, group=named, max_response_s=LONG.decode(code) / 1000)
+    return decode_query_tail(data, _BASE.size, IPv6Address, head)
 
 
 def _response_code(seconds: float, version: int) -> int:

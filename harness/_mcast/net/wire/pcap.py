@@ -1,7 +1,7 @@
 """Read and write capture files in the classic pcap format (draft-ietf-opsawg-pcap).
 
 Every packet analyser supports this format. The writer produces little-endian Ethernet captures with
-nanosecond or microsecond timestamps, and the reader accepts either byte order and resolution. The caller
+nanosecond timestamps. The reader accepts either byte order, and also microsecond timestamps. The caller
 opens and closes the binary files. Times are in seconds from an epoch of the caller's choice.
 """
 
@@ -15,7 +15,8 @@ from typing import BinaryIO
 
 from .malformed import Malformed
 
-_MAGIC = {10**6: 0xA1B2C3D4, 10**9: 0xA1B23C4D}
+_NANOSECONDS = 10**9
+_MAGIC = {10**6: 0xA1B2C3D4, _NANOSECONDS: 0xA1B23C4D}
 _PCAPNG_MAGIC = b"\x0a\x0d\x0d\x0a"
 _VERSION = (2, 4)
 _SNAP_LENGTH = 262144
@@ -24,7 +25,7 @@ _FILE = "IHHiIII"
 _RECORD = "IIII"
 _WRITER = int.from_bytes(b"mcst", "little")
 """The second reserved field of a signed capture. Readers ignore it, and editors reset it."""
-SIGNATURE = struct.pack("<IHHiI", _MAGIC[10**9], *_VERSION, 0, _WRITER)
+SIGNATURE = struct.pack("<IHHiI", _MAGIC[_NANOSECONDS], *_VERSION, 0, _WRITER)
 """The first bytes of a signed capture with nanosecond timestamps."""
 
 
@@ -39,19 +40,18 @@ class PcapRecord:
 class PcapWriter:
     """Writes frames to a binary file, in the order in which they are given."""
 
-    def __init__(self, file: BinaryIO, *, nanoseconds: bool = True, is_signed: bool = False) -> None:
+    def __init__(self, file: BinaryIO, *, is_signed: bool = False) -> None:
         self._file = file
-        self._units = 10**9 if nanoseconds else 10**6
         self._record = struct.Struct("<" + _RECORD)
         writer = _WRITER if is_signed else 0
         head = struct.pack(
-            "<" + _FILE, _MAGIC[self._units], *_VERSION, 0, writer, _SNAP_LENGTH, _LINKTYPE_ETHERNET
+            "<" + _FILE, _MAGIC[_NANOSECONDS], *_VERSION, 0, writer, _SNAP_LENGTH, _LINKTYPE_ETHERNET
         )
         file.write(head)
 
     def write(self, frame: bytes, time_s: float) -> None:
         """Append a frame, truncated to the snap length of 262144 bytes."""
-        seconds, fraction = divmod(round(time_s * self._units), self._units)
+        seconds, fraction = divmod(round(time_s * _NANOSECONDS), _NANOSECONDS)
         kept = frame[:_SNAP_LENGTH]
         self._file.write(self._record.pack(seconds, fraction, len(kept), len(frame)) + kept)
 

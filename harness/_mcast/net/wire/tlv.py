@@ -26,9 +26,9 @@ def pack_one(kind: int, value: bytes) -> bytes:
     return _HEAD.pack(kind, len(value)) + value
 
 
-def parse(data: bytes, start: int = 1) -> Iterator[Option]:
-    """Yield the options from offset ``start``. Raises Malformed on reaching a truncated option."""
-    at, end = start, len(data)
+def parse(data: bytes) -> Iterator[Option]:
+    """Yield the options that follow the first byte. Raises Malformed on reaching a truncated option."""
+    at, end = 1, len(data)
     while at < end:
         if at + _HEAD.size > end:
             msg = f"truncated option header: only {end - at} bytes remain"

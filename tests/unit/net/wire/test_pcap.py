@@ -14,10 +14,10 @@ frames = st.lists(st.tuples(st.binary(max_size=80), st.integers(0, 2**31 - 1), s
 
 
 @pytest.mark.slow
-@given(frames, st.booleans())
-def test_frames_round_trip_in_order_with_timestamps(written, nanoseconds):
+@given(frames)
+def test_frames_round_trip_in_order_with_timestamps(written):
     file = io.BytesIO()
-    writer = pcap.PcapWriter(file, nanoseconds=nanoseconds)
+    writer = pcap.PcapWriter(file)
     for frame, seconds, microseconds in written:
         writer.write(frame, seconds + microseconds / 1e6)
     file.seek(0)
@@ -41,9 +41,10 @@ def test_file_header_matches_pcap_specification():
     )
 
 
-def test_big_endian_captures_are_read():
-    head = struct.pack(">IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
-    record = struct.pack(">IIII", 7, 250000, 3, 3) + b"abc"
+@pytest.mark.parametrize("order", "<>")
+def test_microsecond_captures_are_read_in_both_byte_orders(order):
+    head = struct.pack(f"{order}IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
+    record = struct.pack(f"{order}IIII", 7, 250000, 3, 3) + b"abc"
     assert list(pcap.read(io.BytesIO(head + record))) == [pcap.PcapRecord(time_s=7.25, frame=b"abc")]
 
 
