@@ -16,6 +16,7 @@ from .membership import DatabaseKey, MembershipTable
 MAX_BRIDGE_SOURCES = 32
 """The maximum number of sources per group and port (PG_SRC_ENT_LIMIT). The bridge ignores further sources."""
 ALL_SNOOPERS = IPv6Address("ff02::6a")
+"""The IPv6 All-Snoopers multicast address (RFC 4286 section 7)."""
 
 
 def is_source_list_full(accepted: SourceFilter | None) -> bool:

@@ -106,7 +106,7 @@ class Deadlines(Generic[K]):
             timer = self._timers[key] = Timer(key, self._serial)
         timer.due = at
         if at < timer.queued:
-            self._queue(timer)
+            self.requeue(timer)
 
     def timer(self, key: K) -> Timer[K] | None:
         """Return the key's timer, so that the caller can update ``due`` without another lookup.
@@ -117,8 +117,9 @@ class Deadlines(Generic[K]):
         return self._timers.get(key)
 
     def requeue(self, timer: Timer[K]) -> None:
-        """Requeue a running timer whose deadline is now earlier than its heap entry."""
-        self._queue(timer)
+        """Requeue a running timer whose deadline is now earlier than its heap entry, or that has none."""
+        timer.queued = timer.due
+        heapq.heappush(self._heap, (timer.due, timer.number, timer))
 
     def discard(self, key: K) -> None:
         """Cancel the timer for a key, if such a timer is set."""
@@ -152,7 +153,7 @@ class Deadlines(Generic[K]):
             if timer.queued == at:
                 timer.queued = math.inf
                 if timer.due < math.inf:
-                    self._queue(timer)
+                    self.requeue(timer)
         return None
 
     def pop_due(self, now: float) -> tuple[K, ...]:
@@ -164,10 +165,6 @@ class Deadlines(Generic[K]):
             timer.stop()
             due.append(timer.key)
         return tuple(due)
-
-    def _queue(self, timer: Timer[K]) -> None:
-        timer.queued = timer.due
-        heapq.heappush(self._heap, (timer.due, timer.number, timer))
 
     def _queue_all(self) -> None:
         """Rebuild the timer heap from all timers, which is cheaper than requeueing many timers

@@ -69,9 +69,19 @@ class Election:
         return self._elected
 
     @property
+    def querier_address(self) -> Address | None:
+        """The address of the current querier, or None if none is known."""
+        return None if self._elected is None else self._elected.address
+
+    @property
     def won(self) -> bool:
         """Whether the local device has won the election and is the querier."""
         return self._own is not None and self._elected == ElectedQuerier(address=self._own, port="")
+
+    @property
+    def lost(self) -> bool:
+        """Whether another device is the querier."""
+        return self._elected is not None and not self.won
 
     def enter(self, own: Address, cause: TableChangeCause) -> list[Effect]:
         """Enter the querier election with the source address ``own``.

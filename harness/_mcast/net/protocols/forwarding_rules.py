@@ -17,7 +17,7 @@ from .dialect import is_link_local_group, never_pruned
 from .effects import FilterMode, ForwardingMode, SnoopingTable, SourceFilter, TableChange, Unregistered
 from .snooping_config import ForwardingSettings, Lookup
 
-_LINK_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
+LINK_LOCAL_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
 """The MAC address prefixes of the multicast groups that are always flooded, 224.0.0.0/24 and ff02::1.
 
 The prefixes also match every other group that maps to the same MAC addresses.
@@ -54,15 +54,7 @@ class ForwardingRule(Enum):
 _FLOODS = frozenset(
     {ForwardingRule.NOT_SNOOPING, ForwardingRule.NEVER_PRUNED, ForwardingRule.UNREGISTERED_FLOODS}
 )
-_PASSING = frozenset(
-    {
-        ForwardingRule.NOT_SNOOPING,
-        ForwardingRule.NEVER_PRUNED,
-        ForwardingRule.MEMBER,
-        ForwardingRule.ROUTER_PORT,
-        ForwardingRule.UNREGISTERED_FLOODS,
-    }
-)
+_PASSING = _FLOODS | {ForwardingRule.MEMBER, ForwardingRule.ROUTER_PORT}
 
 
 class ForwardingTables:
@@ -127,7 +119,7 @@ class ForwardingTables:
         if (
             never_pruned(group)
             or (settings.floods_link_groups and is_link_local_group(group))
-            or (by_mac and multicast_mac(group).startswith(_LINK_MACS))
+            or (by_mac and multicast_mac(group).startswith(LINK_LOCAL_MACS))
         ):
             return ForwardingRule.NEVER_PRUNED
         if by_mac:
@@ -150,18 +142,14 @@ class ForwardingTables:
 
     def _unregistered_rule(self, port: str) -> ForwardingRule:
         match self.unregistered:
-            case Unregistered.FLOOD:
-                return (
-                    ForwardingRule.ROUTER_PORT if port in self.routers else ForwardingRule.UNREGISTERED_FLOODS
-                )
-            case Unregistered.ROUTER_PORTS:
-                return (
-                    ForwardingRule.ROUTER_PORT
-                    if port in self.routers
-                    else ForwardingRule.UNREGISTERED_TO_ROUTERS
-                )
             case Unregistered.DROP:
                 return ForwardingRule.UNREGISTERED_DROPPED
+            case _ if port in self.routers:
+                return ForwardingRule.ROUTER_PORT
+            case Unregistered.FLOOD:
+                return ForwardingRule.UNREGISTERED_FLOODS
+            case Unregistered.ROUTER_PORTS:
+                return ForwardingRule.UNREGISTERED_TO_ROUTERS
             case _:
                 assert_never(self.unregistered)
 

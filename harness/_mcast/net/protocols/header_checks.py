@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import assert_never
 
 from ..wire import membership
+from .host_config import HostConfig
 from .snooping_config import HeaderCheck, SnoopingConfig
 
 _INTERNETWORK_CONTROL = 0xC0
@@ -37,3 +38,24 @@ def passes_header_checks(config: SnoopingConfig, read: membership.ControlFrame) 
         if not holds:
             return False
     return True
+
+
+def describe_header_defect(config: SnoopingConfig, host: HostConfig) -> str:
+    """State why a host's reports fail a configured header check. Return "" if they pass all checks."""
+    for check in config.checks:
+        match check:
+            case HeaderCheck.ROUTER_ALERT:
+                defect = "" if host.router_alert else "they lack the Router Alert option"
+            case HeaderCheck.HOPS:
+                defect = "" if host.hops == 1 else f"their TTL is {host.hops} instead of 1"
+            case HeaderCheck.TRAFFIC_CLASS:
+                defect = ""
+            case HeaderCheck.DESTINATION:
+                # IGMPv3 and MLDv2 reports are exempt, but an older querier makes the host fall back.
+                wrong = host.reports_to
+                defect = "" if wrong is None else f"they are sent to {wrong} instead of the group address"
+            case _:
+                assert_never(check)
+        if defect:
+            return defect
+    return ""

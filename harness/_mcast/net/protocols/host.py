@@ -131,7 +131,7 @@ class MembershipHost:
             raise ValueError(msg)
         if never_reported(group):
             return []
-        return self._leave(group, now) if sources == NO_SOURCE else self._change(group, sources, now)
+        return self.leave(group, now) if sources == NO_SOURCE else self._change(group, sources, now)
 
     def delays_report(self, sources: SourceFilter) -> bool:
         """Return whether Linux reports a new filter from a timer. Only MLDv1 and older leaves need none."""
@@ -139,7 +139,7 @@ class MembershipHost:
 
     def leave(self, group: Address, now: float) -> list[Effect]:
         """Leave a group. Do nothing if the host is not a member."""
-        return self._leave(group, now)
+        return self._change(group, NO_SOURCE, now) if group in self._joined else []
 
     def rejoin(self, now: float, *, carrier: bool = False) -> list[Effect]:
         """Report every group membership as a new join after the interface has come up.
@@ -290,9 +290,6 @@ class MembershipHost:
         return next_s if next_s < math.inf else None
 
     # --- memberships ----------------------------------------------------------------------------------------
-
-    def _leave(self, group: Address, now: float) -> list[Effect]:
-        return self._change(group, NO_SOURCE, now) if group in self._joined else []
 
     def _change(self, group: Address, new: SourceFilter, now: float) -> list[Effect]:
         self._sync_timers()

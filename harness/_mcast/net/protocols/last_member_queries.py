@@ -119,8 +119,7 @@ class LastMemberQueries:
 
     def next_deadline(self) -> float | None:
         """Return the time at which the next query is due."""
-        times = (self._sources_due.next(), self._groups_due.next())
-        return earliest(*times)
+        return earliest(self._sources_due.next(), self._groups_due.next())
 
     def keep_ports(self, ports: Iterable[str]) -> None:
         """Cancel the pending last member queries on all ports except ``ports``."""

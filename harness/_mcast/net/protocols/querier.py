@@ -92,8 +92,7 @@ class Querier:
     @property
     def membership_interval_s(self) -> float:
         """The Group Membership Interval, which follows the timers of the elected querier."""
-        is_standby = self._election.elected is not None and not self._election.won
-        return (self._adopted if is_standby else self._config).membership_interval_s
+        return (self._adopted if self._election.lost else self._config).membership_interval_s
 
     @property
     def is_active(self) -> bool:
@@ -103,7 +102,7 @@ class Querier:
     @property
     def is_silent(self) -> bool:
         """Whether this querier sends no queries because it is stopped or another querier has been elected."""
-        return not self._running or (self._election.elected is not None and not self._election.won)
+        return not self._running or self._election.lost
 
     @property
     def general_queries(self) -> int:
@@ -121,8 +120,7 @@ class Querier:
 
         None if no querier is known.
         """
-        believed = self._election.elected
-        return None if believed is None else believed.address
+        return self._election.querier_address
 
     def start(self, now: float, cause: TableChangeCause = _STARTED) -> list[Effect]:
         """Start the querier, and send startup queries unless another querier wins the election (RFC 9776

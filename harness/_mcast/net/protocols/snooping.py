@@ -99,10 +99,6 @@ class SnoopingSwitch:
         """Return the membership table as sorted (group, port) pairs."""
         return self._learning.table.entries()
 
-    def filter_of(self, group: Address, port: str) -> SourceFilter | None:
-        """Return a port's source filter for a group, or None if the port is not a member."""
-        return self._learning.table.filter_of((group, port))
-
     def filters(self) -> tuple[tuple[Entry, SourceFilter], ...]:
         """Return each (group, port) membership with its source filter, sorted by group and then by port."""
         table = self._learning.table
@@ -119,8 +115,7 @@ class SnoopingSwitch:
 
         If the switch has won the election, this is the switch's own address.
         """
-        believed = self._election.elected
-        return None if believed is None else believed.address
+        return self._election.querier_address
 
     def start(self, now: float) -> list[Effect]:
         """Power on the switch and return its startup actions.
@@ -366,9 +361,9 @@ class SnoopingSwitch:
                 relays = self._relays_leave(message, port)
                 to = self._config.relay_records_to
             case membership.RecordReport():
-                relays = self._relays_records(message)
+                self._exempt_from_suppression(message)
                 effects += self._learning.records(port, message, read.source, now)
-                to = self._config.relay_records_to
+                relays, to = True, self._config.relay_records_to
             case _:
                 assert_never(message)
         effects += self._routers.set_over_limit(self._learning.ports_over_limit(self._ports))
@@ -477,17 +472,13 @@ class SnoopingSwitch:
         others = any(member != port for member in self._learning.table.ports_of(message.group))
         return self._suppression.relays_leave(message.group, others=others)
 
-    def _relays_records(self, message: membership.RecordReport) -> bool:
-        """Return whether the switch forwards an IGMPv3 or MLDv2 report, which is always the case.
-
-        If report suppression is enabled, the groups in the report become exempt from suppression.
-        """
+    def _exempt_from_suppression(self, message: membership.RecordReport) -> None:
+        """Exempt the groups in an IGMPv3 or MLDv2 report from report suppression."""
         if self._config.report_suppression:
             for record in message.records:
                 if not self._learning.table.ports_of(record.group):
                     self._suppression.forget(record.group)
                 self._suppression.note_records(record.group)
-        return True
 
     def _expect_answers(self, group: Address | None, until_s: float) -> None:
         """Reset report suppression after a query, so that the querier receives an answer."""
@@ -535,8 +526,7 @@ class SnoopingSwitch:
         all hosts fall back to that version (RFC 4541 section 2.1.1 (4)).
         """
         dialect, query = self._config.dialect, self._elected_query
-        has_other_querier = self._election.elected is not None and not self._election.won
-        if not has_other_querier or query is None or query.version < dialect.records_version:
+        if not self._election.lost or query is None or query.version < dialect.records_version:
             version = dialect.leaves_version if self._querier is None else self._querier.config.version
             query = membership.Query(version=version, max_response_s=self._config.topology_change_response_s)
         return self._originate(query, dialect.unspecified, self._up)
@@ -544,9 +534,8 @@ class SnoopingSwitch:
     def _leave_snoopers_group(self) -> list[Effect]:
         """Send the Done message with which a Linux bridge stops snooping, if the querier uses MLDv1."""
         config, query = self._config, self._elected_query
-        has_other_querier = self._election.elected is not None and not self._election.won
         is_mldv1 = config.dialect is Dialect.MLD and query is not None and query.version == 1
-        if not (config.is_linux_bridge and has_other_querier and is_mldv1):
+        if not (config.is_linux_bridge and self._election.lost and is_mldv1):
             return []
         return self._originate(membership.Leave(group=ALL_SNOOPERS), config.dialect.unspecified, self._up)
 
@@ -643,10 +632,9 @@ class SnoopingSwitch:
         if response_s is None:
             response_s = 0.0 if own is None else own.config.max_response_s
         crowded = self._routers.set_over_limit(self._learning.ports_over_limit(self._ports))
-        believed = self._election.elected
-        self._learning.no_querier_known = believed is None
+        address = self._election.querier_address
+        self._learning.no_querier_known = address is None
         self._learning.router_ports = self._routers.ports
-        address = None if believed is None else believed.address
         mode = self._forwarding.update(self._config, address, bool(self._routers.ports), now, response_s)
         return [*crowded, *mode]
 

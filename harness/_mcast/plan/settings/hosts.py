@@ -8,12 +8,12 @@ no side effects.
 
 from collections.abc import Iterable, Iterator
 from enum import Enum
-from typing import assert_never
 
 from _mcast.net.protocols.dialect import Dialect, source_specific
+from _mcast.net.protocols.header_checks import describe_header_defect
 from _mcast.net.protocols.host_config import HostConfig
 from _mcast.net.protocols.querier_config import QuerierConfig
-from _mcast.net.protocols.snooping_config import GroupLimit, HeaderCheck, SnoopingConfig
+from _mcast.net.protocols.snooping_config import GroupLimit, SnoopingConfig
 from _mcast.net.wire.membership import Address
 from ..resolve.device_names import owner_of
 from ..types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
@@ -181,20 +181,4 @@ def may_use_unsupported_version(switch: PlanSwitch, host: PlanHost, group: Addre
 def _passes_header_checks(behaviour: SnoopingConfig, host: HostConfig) -> bool:
     """Return whether a host's reports pass the switch's header checks."""
     read = behaviour.recognises(router_alert=host.router_alert)
-    return read and all(_passes_check(check, host) for check in behaviour.checks)
-
-
-def _passes_check(check: HeaderCheck, host: HostConfig) -> bool:
-    match check:
-        case HeaderCheck.ROUTER_ALERT:
-            return host.router_alert
-        case HeaderCheck.HOPS:
-            return host.hops == 1
-        case HeaderCheck.TRAFFIC_CLASS:
-            return True
-        case HeaderCheck.DESTINATION:
-            return (
-                host.reports_to is None
-            )  # IGMPv3/MLDv2 reports go to another address, but an older querier stops them
-        case _:
-            assert_never(check)
+    return read and not describe_header_defect(behaviour, host)

@@ -95,7 +95,7 @@ class Bench:
 
     def filter(self, port: str, group: Address = GROUP) -> str:
         """What a port receives, in short: "include 10.0.0.1", "exclude", or "" for nothing."""
-        found = self.switch.filter_of(group, port)
+        found = dict(self.switch.filters()).get((group, port))
         return "" if found is None else " ".join([found.mode.value, *map(str, found.sources)])
 
 

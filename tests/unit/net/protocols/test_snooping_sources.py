@@ -39,7 +39,7 @@ def test_source_filter_is_reported_on_join_and_on_change():
     reported = TableChangeCause(kind=CauseKind.REPORT, address=str(host("p1")))
     assert all(change.present and change.cause == reported for change in first + second)
     assert bench.switch.filters() == (((GROUP, "p1"), ANY_SOURCE),)
-    assert bench.switch.filter_of(GROUP, "p2") is None
+    assert (GROUP, "p2") not in dict(bench.switch.filters())
 
 
 def test_without_source_filtering_every_entry_is_any_source():

@@ -78,7 +78,7 @@ class KnetTransport:
         return replace(first, others=tuple(others), watches_network=True)
 
     @property
-    def is_steady(self) -> bool:
+    def _is_steady(self) -> bool:
         """Whether the state of all links and the data MTU remain the same until the network changes."""
         return self.due_s == math.inf
 
@@ -93,7 +93,7 @@ class KnetTransport:
         return (
             self._config.policy is LinkPolicy.ROUND_ROBIN
             and len(self._config.links) > 1
-            and not self.is_steady
+            and not self._is_steady
         )
 
     def start(self, now: float, effects: list[Effect]) -> None:

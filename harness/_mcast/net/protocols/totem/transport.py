@@ -38,15 +38,6 @@ class Transport(Protocol):
         ...
 
     @property
-    def is_steady(self) -> bool:
-        """Whether the transport will treat every message in the same way until the network changes.
-
-        A steady transport has no running timer and does not depend on Totem's traffic, so a simulation may
-        skip that traffic without notifying the transport.
-        """
-        ...
-
-    @property
     def changes(self) -> int:
         """A counter that is incremented whenever the transport changes how it sends or accepts messages."""
         ...
@@ -83,7 +74,6 @@ class UdpTransport:
     """
 
     due_s = math.inf
-    is_steady = True
     changes = 0
     varies = False
 
