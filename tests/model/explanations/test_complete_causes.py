@@ -4,8 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from _mcast.analysis.explanation.configured_names import _with_vlans
-from _mcast.analysis.explanation.reasons import with_chassis_names
+from _mcast.analysis.explanation.configured_names import _with_vlans, with_chassis_names
 from _mcast.analysis.verdicts.causes import combine_causes
 from multicast_harness import predict
 from support.scenarios.predicted import plan_of

@@ -3,7 +3,6 @@
 import pytest
 
 from _mcast.analysis.comparison.randomness import find_random_impairments
-from _mcast.analysis.explanation.path import exits
 from _mcast.analysis.observations.model import UserspaceRouting
 from _mcast.analysis.verdicts.judge import judge
 from _mcast.analysis.verdicts.model import Status
@@ -12,6 +11,7 @@ from _mcast.engine.runner.predict import predict
 from _mcast.plan.types.model import End
 from _mcast.plan.workloads.send_times import SendTimes
 from support.scenarios.drop_mechanisms import scenario_text
+from support.scenarios.paths import exits
 from support.scenarios.predicted import history_of, plan_of, records_of
 
 LARGE = "traffic: {data: {size: 16384, rate: 200/s}}"

@@ -14,6 +14,7 @@ from _mcast.plan.types.model import ExpectTables, Plan
 from _mcast.scenario.profiles import DataPlane
 from ..observations.history import History
 from ..observations.model import ClusterLost, Membership, Record
+from ..observations.spans import size
 from ..verdicts import phrases
 from ..verdicts.host_load import describe_aborts, end_time_s, losses
 from ..verdicts.judge import judge_expectation
@@ -144,8 +145,7 @@ class _Pair:
 
     def _of_sending(self) -> Iterator[Difference]:
         for stream, sender, by_left, alone in sent_by_one(self._plan, self._left, self._right, self._until_s):
-            count = sum(end - first for first, end in alone)
-            more = f"sends {phrases.count(count, 'more datagram')} of {stream.name}"
+            more = f"sends {phrases.count(size(alone), 'more datagram')} of {stream.name}"
             yield Difference(
                 subject=DifferenceKind.SENDING,
                 at_s=stream.sent_at(alone[0][0]),

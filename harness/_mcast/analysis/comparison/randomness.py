@@ -11,8 +11,10 @@ from dataclasses import dataclass, replace
 
 from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.topology.links import Cable, link_cable
 from _mcast.plan.types.impairment import FrameKind, Impairment, kinds_of
 from _mcast.plan.types.model import Cast, End, ImpairedEnd, Plan, PlanStream
+from ..explanation.subject import HEADER_BYTES
 
 _SIGMAS = 5.0
 """The number of standard deviations by which the loss counts of two runs may differ.
@@ -20,12 +22,9 @@ _SIGMAS = 5.0
 The standard deviation is that of the difference of two binomial variables. The probability of exceeding the
 threshold by chance is 1 in 1.7 million.
 """
-_IP_AND_UDP = {4: 28, 6: 48}
 _LARGEST_CONTROL = 64
 """The size in bytes of an IGMP or MLD packet that lists one or two groups."""
 _CONTROL = frozenset(FrameKind) - {FrameKind.UNICAST}
-
-Cable = tuple[End, End]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,7 +58,7 @@ def find_random_impairments(plan: Plan) -> RandomImpairments:
 
     The result includes the impairments that apply from the start and the impairments that timeline steps add.
     """
-    ends = (*plan.impaired, *(impaired for action in plan.actions for impaired in action.impaired))
+    ends = tuple(plan.impaired_ever)
     ends += tuple(_across_vxlans(plan, (*ends, *_towards_storm_control(plan))))
     ends += tuple(_reordering_fragments(plan, ends))
     lossy = (
@@ -126,7 +125,7 @@ def _hits_control(impairment: Impairment) -> bool:
 
 def _concerns(impairment: Impairment, stream: PlanStream) -> bool:
     to = FrameKind.MULTICAST if stream.cast is Cast.MULTICAST else FrameKind.UNICAST
-    size = stream.size + _IP_AND_UDP[stream.group.version]
+    size = stream.size + HEADER_BYTES[stream.group.version]
     return impairment.kind in kinds_of(to, stream.ttl) and (
         impairment.larger_than is None or size > impairment.larger_than
     )
@@ -185,8 +184,7 @@ class LossyLinkSides:
 def _cables(plan: Plan) -> Iterator[Cable]:
     for host in plan.hosts:
         yield End(device=host.switch, port=host.port), End(device=host.name, port="eth0")
-    for link in plan.links:
-        yield End(device=link.a[0], port=link.a[1]), End(device=link.b[0], port=link.b[1])
+    yield from map(link_cable, plan.links)
 
 
 def _queriers(plan: Plan) -> Iterator[str]:

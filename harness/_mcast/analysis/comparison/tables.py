@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from ipaddress import IPv6Address
 
+from _mcast.net.protocols.bridge_table import ALL_SNOOPERS
 from _mcast.net.protocols.dialect import Dialect, solicited_node
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.profiles import DataPlane
@@ -16,8 +17,6 @@ from ..verdicts import phrases
 from .limits import Limits
 from .series import Series, Span, TableKey, unequal_spans
 
-_ALL_SNOOPERS = "ff02::6a"
-"""The IPv6 All-Snoopers multicast address (RFC 4286 section 7)."""
 _MODES = {
     "off": "has snooping disabled",
     "flood": "has snooping enabled and floods unregistered groups",
@@ -87,7 +86,7 @@ def groups_of_bridges(plan: Plan) -> Iterator[str]:
     for switch in plan.switches:
         own = switch.querier_ready.get(Dialect.MLD)
         if switch.data_plane is DataPlane.LINUX_BRIDGE and own is not None:
-            yield _ALL_SNOOPERS
+            yield str(ALL_SNOOPERS)
             yield str(solicited_node(IPv6Address(int(own.address))))
 
 

@@ -7,10 +7,11 @@ changed a setting that concerns the cause.
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
+from itertools import pairwise
 from string import digits
 
 from _mcast.plan.resolve.device_names import owner_of
-from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.topology import cables
 from _mcast.plan.topology.links import link_cable
 from _mcast.plan.types.disconnections import Disconnection, DisconnectionKind
 from _mcast.plan.types.filters import FilterKind, SwitchFilter
@@ -353,12 +354,11 @@ def _links(state: Plan) -> list[_Link]:
             links.append(link_cable(link))
     live = by_interface(state.live_ports)
     for host in state.hosts:
-        own = End(device=host.name, port="eth0")
         if host.name not in live:
             if host.up:
-                links.append((own, End(device=host.switch, port=host.port)))
+                links.append(host.cable)
         elif (vlan := live[host.name].vlan_of(host.name)) is not None:
-            links.append((own, End(device=vlan.switch, port=vlan.port)))
+            links.append((host.cable[0], End(device=vlan.switch, port=vlan.port)))
     return links
 
 
@@ -370,12 +370,8 @@ def _uplinks(state: Plan, host: str) -> list[_Link]:
 def _path(state: Plan, start: str, goal: str) -> list[_Link]:
     """Return the links of a shortest path between two devices, or an empty list if there is no path."""
     links = _links(state)
-    neighbours = adjacency_lists((near.device, far.device) for near, far in links)
-    towards_goal = breadth_first_search(goal, neighbours.__getitem__)
+    devices = cables.path(((near.device, far.device) for near, far in links), goal, start)
     found = []
-    device = start
-    while device in towards_goal and device != goal:
-        ends = {device, towards_goal[device]}
-        found += [link for link in links if {link[0].device, link[1].device} == ends]
-        device = towards_goal[device]
+    for ends in pairwise(reversed(devices)):
+        found += [link for link in links if {link[0].device, link[1].device} == set(ends)]
     return found

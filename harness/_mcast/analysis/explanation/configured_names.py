@@ -9,12 +9,12 @@ from dataclasses import replace
 
 from .model import Hop, HopKind
 from .network_state import NetworkState
-from .reasons import names_vlan
 
 _QUALIFIED_PORT = re.compile(r"(?P<switch>[\w.-]+):(?P<port>p\d+)\b")
 _PORT_ON_SWITCH = re.compile(r"(?<=port )(?P<port>p\d+)(?= on (?P<switch>[\w.-]*\w))")
 _PORT = re.compile(r"(?<![\w:.-])p\d+\b")
-_DOMAIN = re.compile(r"(?<![\w.-])[\w.-]+\.\d+\b(?!:\w|\.\d)")
+_DOMAIN_IN_SUMMARY = re.compile(r"[\w-]+\.\d+\b(?!:\w|\.\d)")
+_DOMAIN_IN_HOP = re.compile(r"(?<![\w.-])[\w.-]+\.\d+\b(?!:\w|\.\d)")
 
 
 def with_configured_names(network: NetworkState, hop: Hop) -> Hop:
@@ -31,15 +31,20 @@ def with_configured_names(network: NetworkState, hop: Hop) -> Hop:
     knew = _PORT.sub(lambda match: network.label(hop.device, match[0]), hop.knew)
     return replace(
         hop,
-        why=_with_vlans(network, with_port_names(network, hop.why)),
-        because=tuple(_with_vlans(network, with_port_names(network, reason)) for reason in hop.because),
+        why=_with_vlans(network, _with_port_names(network, hop.why)),
+        because=tuple(_with_vlans(network, _with_port_names(network, reason)) for reason in hop.because),
         knew=_with_vlans(network, knew),
-        cause=_with_vlans(network, with_port_names(network, hop.cause)),
-        label=with_port_names(network, f"{hop.device}:{hop.port}") if is_named else "",
+        cause=_with_vlans(network, _with_port_names(network, hop.cause)),
+        label=_with_port_names(network, f"{hop.device}:{hop.port}") if is_named else "",
     )
 
 
-def with_port_names(network: NetworkState, text: str) -> str:
+def with_chassis_names(network: NetworkState, summary: str) -> str:
+    """Return a summary that has the configured port names, and ``core`` in place of ``core.52``."""
+    return _with_vlans(network, _with_port_names(network, summary), is_summary=True)
+
+
+def _with_port_names(network: NetworkState, text: str) -> str:
     """Replace internal port references, such as ``alder.40:p3``, with the configured port names.
 
     Only references that include the switch name are replaced.
@@ -55,16 +60,23 @@ def with_port_names(network: NetworkState, text: str) -> str:
     return _QUALIFIED_PORT.sub(qualified, text)
 
 
-def _with_vlans(network: NetworkState, text: str) -> str:
+def _with_vlans(network: NetworkState, text: str, *, is_summary: bool = False) -> str:
+    """Replace per-VLAN switch names with the names of their chassis, and mention each VLAN once.
+
+    A hop keeps the names of the switches without named ports. A summary omits a VLAN before a parenthesis.
+    """
     mentioned: set[int] = set()
 
     def rename(match: re.Match[str]) -> str:
         switch = network.switches.get(match[0])
-        if switch is None or switch.vlan is None or switch.chassis not in network.labelled_chassis:
+        if switch is None or switch.vlan is None:
             return match[0]
-        if switch.vlan in mentioned or names_vlan(text, switch.vlan):
+        if not is_summary and switch.chassis not in network.labelled_chassis:
+            return match[0]
+        is_mentioned = switch.vlan in mentioned or re.search(rf"\bVLAN {switch.vlan}\b", text)
+        if is_mentioned or (is_summary and text.startswith(" (", match.end())):
             return switch.chassis
         mentioned.add(switch.vlan)
         return f"{switch.chassis} (VLAN {switch.vlan})"
 
-    return _DOMAIN.sub(rename, text)
+    return (_DOMAIN_IN_SUMMARY if is_summary else _DOMAIN_IN_HOP).sub(rename, text)

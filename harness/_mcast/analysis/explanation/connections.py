@@ -17,13 +17,13 @@ from _mcast.plan.types.model import ActionKind, Cast, PlanHost, PlanStream
 from ..observations.history import History
 from ..observations.host_checks import NeighbourFault
 from ..observations.phrases import format_time
-from .configured_names import with_port_names
+from .configured_names import with_chassis_names
 from .firewalls import drops_datagram, trace_firewall, trace_linux_state
 from .hosts import explain_reverse_path_drop
 from .model import HopKind
 from .neighbours import ADVERTISEMENT, SOLICITATION
 from .network_state import NetworkState
-from .reasons import root_causes, sentences, with_chassis_names
+from .reasons import root_causes, sentences
 from .routed_path import networks
 from .steps import ExecutedStep
 from .subject import HEADER_BYTES, TracedDatagram
@@ -66,7 +66,7 @@ def explain_connection(history: History, entry: PlanConnections, pair: tuple[str
             network, f"the scenario gives {source.name} no IPv6 address", str(trace_linux_state(request))
         )
     cause = cause or _trace_exchange(request) or _list_suspects(request)
-    return with_chassis_names(network, with_port_names(network, cause))
+    return with_chassis_names(network, cause)
 
 
 def _trace_exchange(request: TracedDatagram) -> str:

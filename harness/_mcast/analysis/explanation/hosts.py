@@ -10,8 +10,8 @@ from ipaddress import ip_address
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.firewall.packet import Direction
 from _mcast.net.protocols.fragments import SYSCTL_PREFIX
+from _mcast.net.protocols.header_checks import describe_header_defect
 from _mcast.net.protocols.host_config import HostConfig, IgnoredQuery
-from _mcast.net.protocols.snooping_config import HeaderCheck
 from _mcast.plan.types.model import ActionKind, Cast
 from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time, names
@@ -31,7 +31,7 @@ from .model import Hop, HopKind
 from .neighbours import with_unresolved
 from .reasons import Evidence, possible_cause, root_cause, root_causes, sentences
 from .receiver_groups import lacks_route
-from .subject import HEADER_BYTES, TracedDatagram
+from .subject import HEADER_BYTES, UNSPECIFIED, TracedDatagram
 from .tools.messages import describe_unusable_address, is_in_ring
 lazy from .lab_hosts.loaded_rules import find_fragment_filter
 
@@ -172,7 +172,7 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     since_s = max((start for start, end in intervals if start <= case.at_s < end), default=0.0)
     member = f"has been a member of {case.group} {case.since(since_s)}"
     why = "is listening" if case.stream.cast is Cast.UNICAST or case.is_broadcast else member
-    return Hop(kind=hop.kind, device=hop.device, port=hop.port, passes=True, why=why)
+    return replace(hop, why=why)
 
 
 def _describe_incoming_drop(case: TracedDatagram, rule: str) -> str:
@@ -263,29 +263,13 @@ def trace_failed_header_check(case: TracedDatagram, switch: str) -> Evidence:
             "because they lack the Router Alert option",
             rules.HEADERS[case.protocol],
         )
-    for check in config.checks:
-        lacks = _header_defect(check, stack)
-        if lacks:
-            rule = rules.setting(case.network.switches[switch], config, "checks")
-            section = rules.HEADERS[case.protocol]
-            return root_cause(
-                f"{switch} drops the membership reports from {case.receiver} because {lacks}",
-                f"{section}; {rule}",
-            )
+    if defect := describe_header_defect(config, stack):
+        rule = rules.setting(case.network.switches[switch], config, "checks")
+        return root_cause(
+            f"{switch} drops the membership reports from {case.receiver} because {defect}",
+            f"{rules.HEADERS[case.protocol]}; {rule}",
+        )
     return ""
-
-
-def _header_defect(check: HeaderCheck, stack: HostConfig) -> str:
-    match check:
-        case HeaderCheck.ROUTER_ALERT:
-            return "" if stack.router_alert else "they lack the Router Alert option"
-        case HeaderCheck.HOPS:
-            return "" if stack.hops == 1 else f"their TTL is {stack.hops} instead of 1"
-        case HeaderCheck.TRAFFIC_CLASS:
-            return ""
-        case HeaderCheck.DESTINATION:
-            wrong = stack.reports_to
-            return "" if wrong is None else f"they are sent to {wrong} instead of the group address"
 
 
 def trace_unanswered_queries(case: TracedDatagram, querier: str, group: str = "") -> Iterator[Evidence]:
@@ -356,8 +340,7 @@ def trace_answer_delay(case: TracedDatagram) -> Evidence:
 
 def _why_ignored(case: TracedDatagram, stack: HostConfig | None, querier: str) -> Evidence:
     """Explain why the receiver ignores a querier. ``stack`` is None if the host uses the kernel's stack."""
-    device = case.network.device_with(querier)
-    config = case.network.querier_of(device, case.at_s, case.protocol) if device else None
+    config = case.querier_of(case.network.device_with(querier))
     has_alert = config is None or config.router_alert
     ignores = f"{case.receiver} ignores the queries from {case.named(querier)}"
     no_alert = f"{ignores} because they lack the Router Alert option"
@@ -365,7 +348,7 @@ def _why_ignored(case: TracedDatagram, stack: HostConfig | None, querier: str) -
         return root_cause(no_alert, rules.QUERIES_OF_MLD)
     if stack is None:
         return ""
-    nowhere = querier in {"0.0.0.0", "::"}  # noqa: S104  compares a recorded address; no socket is bound
+    nowhere = querier in UNSPECIFIED
     for ignored in stack.ignores:
         if ignored is IgnoredQuery.WITHOUT_ROUTER_ALERT and not has_alert:
             return root_cause(no_alert)

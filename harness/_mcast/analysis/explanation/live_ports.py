@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterator
 
 from _mcast.plan.types.live_ports import LiveMember, LivePort, PortStatus
-from _mcast.plan.types.model import End
 from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
 from .network_state import DirectedLink, NetworkState
@@ -107,5 +106,5 @@ def _status(network: NetworkState, port: LivePort, member: str, at_s: float) -> 
 
 
 def _link_of(network: NetworkState, member: LiveMember) -> DirectedLink:
-    host = network.hosts[member.host]
-    return DirectedLink(near=End(device=host.name, port="eth0"), far=End(device=host.switch, port=host.port))
+    near, far = network.hosts[member.host].cable
+    return DirectedLink(near=near, far=far)

@@ -202,7 +202,7 @@ def _trace_absent_querier(case: TracedDatagram, switch: str) -> Iterator[Evidenc
     if config is None or not (config.is_linux_bridge and config.source_filtering) or not queries:
         return
     device = case.network.device_with(queries[-1].source)
-    if device and case.network.querier_of(device, case.at_s, case.protocol) is None:
+    if device and case.querier_of(device) is None:
         yield from trace_no_query_since(case, switch, queries[-1])
     elif device:
         yield from trace_lost_queries(case, device, switch)
@@ -431,7 +431,7 @@ def _query_interval_too_long(case: TracedDatagram, switch: str, lives_s: float) 
     """Return an explanation if the query interval is at least as long as the timeout of a snooping entry."""
     queries, config = case.queries(switch), case.behaviour(switch)
     device = (switch if queries[-1].sent else case.network.device_with(queries[-1].source)) if queries else ""
-    querier = case.network.querier_of(device, case.at_s, case.protocol) if device else None
+    querier = case.querier_of(device)
     if querier is None or config is None or querier.query_interval_s < lives_s:
         return ()
     rule = rules.setting(

@@ -6,10 +6,9 @@ explanation can point out the link.
 """
 
 from collections import deque
-from collections.abc import Callable, Mapping
 
-from _mcast.plan.types.model import End, Plan
-from .network_state import DirectedLink, NetworkState, links_by_switch
+from _mcast.plan.types.model import End
+from .network_state import DirectedLink, NetworkState
 
 
 def path_between(network: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...]:
@@ -44,40 +43,11 @@ def reverse_path(cables: tuple[DirectedLink, ...]) -> tuple[DirectedLink, ...]:
     return tuple(_reversed(cable) for cable in reversed(cables))
 
 
-def exits(plan: Plan, sender: str, receiver: str) -> tuple[tuple[str, str], ...]:
-    """Return the egress (switch, port) pairs on the path between two hosts, ignoring link state.
-
-    The pairs are in path order. The result is empty if the hosts are not connected.
-    """
-    start, end = plan.host(sender), plan.host(receiver)
-    found = _shortest(links_by_switch(plan), start.switch, end.switch, lambda _: False)
-    if found is None:
-        return ()
-    return (*((cable.near.device, cable.near.port) for cable in found), (end.switch, end.port))
-
-
 def _between(network: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...] | None:
-    """Return the path between two switches that has the fewest links that are down or blocked.
+    """Return the shortest of the paths between two switches with the fewest links that are down or blocked.
 
     Return None if there is no path. Standby member links of a bond are never used, even if other links have
     failed.
-    """
-    exits_of = {
-        name: tuple(cable for cable in cables if not network.is_standby_link(cable, at_s))
-        for name, cables in network.exits.items()
-    }
-    return _shortest(exits_of, start, goal, lambda cable: bool(network.down(cable, at_s)))
-
-
-def _shortest(
-    exits_of: Mapping[str, tuple[DirectedLink, ...]],
-    start: str,
-    goal: str,
-    broken: Callable[[DirectedLink], bool],
-) -> tuple[DirectedLink, ...] | None:
-    """Return the path with the fewest broken links, preferring the shortest path if there is a tie.
-
-    Return None if there is no path.
     """
     came_by: dict[str, DirectedLink | None] = {}
     reached: deque[tuple[str, DirectedLink | None]] = deque([(start, None)])
@@ -91,9 +61,9 @@ def _shortest(
         came_by[here] = by
         if here == goal:
             break
-        for cable in exits_of[here]:
-            if cable.far.device not in came_by:
-                (later if broken(cable) else reached).append((cable.far.device, cable))
+        for cable in network.exits[here]:
+            if cable.far.device not in came_by and not network.is_standby_link(cable, at_s):
+                (later if network.down(cable, at_s) else reached).append((cable.far.device, cable))
     if goal not in came_by:
         return None
     found: list[DirectedLink] = []

@@ -24,7 +24,7 @@ from .port_faults import inactive_vlan_interface
 from .reasons import Evidence, possible_cause, root_cause, transient_cause
 from .shared_querier import explain_untagged_queries
 from .steps import ExecutedStep
-from .subject import TracedDatagram, link_effect
+from .subject import UNSPECIFIED, TracedDatagram, link_effect
 from .versions import describe_unsupported_queries
 from .vxlans import trace_loss_on_vxlan
 
@@ -39,9 +39,8 @@ def trace_never_queried(case: TracedDatagram, switch: str) -> Iterator[Evidence]
     stopped: list[str] = []
     elsewhere: list[str] = []
     for device in case.network.queriers():
-        place = device if device in case.network.switches else case.network.hosts[device].switch
-        runs = case.network.querier_of(device, case.at_s, case.protocol) is not None
-        if place not in domain:
+        runs = case.querier_of(device) is not None
+        if _switch_of(case, device) not in domain:
             if runs:
                 elsewhere.append(device)
         elif runs:
@@ -61,7 +60,7 @@ def trace_never_queried(case: TracedDatagram, switch: str) -> Iterator[Evidence]
         yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
     elif elsewhere and not has_program_queried:
         yield root_cause(_other_domain(case, switch, elsewhere) + changed)
-    elif _other_protocol(case, domain) and not has_program_queried:
+    elif _other_protocol(case, switch) and not has_program_queried:
         present, missing = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
         yield root_cause(f"the network has an {present} querier but no {missing} querier{changed}")
     elif programs:
@@ -106,7 +105,7 @@ def _other_domain(case: TracedDatagram, switch: str, devices: list[str]) -> str:
     The plan omits VLANs that no host reaches, so a switch may run queriers in more VLANs than those listed.
     """
     network, device = case.network, devices[0]
-    there = device if device in network.switches else network.hosts[device].switch
+    there = _switch_of(case, device)
     place = device if device == there else f"{device} (attached to {there})"
     here_vlan, there_vlan = network.switches[switch].vlan, network.switches[there].vlan
     if here_vlan != there_vlan and there_vlan is not None:
@@ -126,13 +125,21 @@ def _other_domain(case: TracedDatagram, switch: str, devices: list[str]) -> str:
     )
 
 
-def _other_protocol(case: TracedDatagram, domain: frozenset[str]) -> bool:
+def _other_protocol(case: TracedDatagram, switch: str) -> bool:
     other = "mld" if case.protocol == "igmp" else "igmp"
-    return any(
-        case.network.querier_of(device, case.at_s, other) is not None
-        for device in case.network.queriers()
-        if (device if device in case.network.switches else case.network.hosts[device].switch) in domain
-    )
+    devices = _possible_queriers(case, switch)
+    return any(case.network.querier_of(device, case.at_s, other) is not None for device in devices)
+
+
+def _possible_queriers(case: TracedDatagram, switch: str) -> list[str]:
+    """Return the devices in a switch's network that may run a querier."""
+    domain = case.network.domain(switch)
+    return [device for device in case.network.queriers() if _switch_of(case, device) in domain]
+
+
+def _switch_of(case: TracedDatagram, device: str) -> str:
+    """Return the switch to which a host is connected, or the device itself if it is a switch."""
+    return device if device in case.network.switches else case.network.hosts[device].switch
 
 
 def describe_querier_change(case: TracedDatagram, device: str) -> str:
@@ -162,7 +169,7 @@ def trace_silent_querier(case: TracedDatagram, device: str) -> Evidence:
 
     Return an empty string if the querier does send queries or if the cause is unknown.
     """
-    querier = case.network.querier_of(device, case.at_s, case.protocol)
+    querier = case.querier_of(device)
     if querier is None:
         return ""
     if device in case.network.switches:
@@ -198,21 +205,15 @@ def _standby(case: TracedDatagram, switch: str, gone: str) -> Evidence:
     Return an empty string if there is no standby querier. A standby querier waits for the Other Querier
     Present Interval (RFC 9776 section 8.5), or forever if that interval is 0.
     """
-    domain = case.network.domain(switch)
-    for device in case.network.queriers():
-        place = device if device in case.network.switches else case.network.hosts[device].switch
-        querier = case.network.querier_of(device, case.at_s, case.protocol)
-        if (
-            querier is None
-            or device == gone
-            or place not in domain
-            or not (why := trace_silent_querier(case, device))
-        ):
+    for device in _possible_queriers(case, switch):
+        querier = case.querier_of(device)
+        if querier is None or device == gone or not (why := trace_silent_querier(case, device)):
             continue
         known = _other_querier(case, device, querier)
         if known is None or case.network.device_with(known.address) != gone:
             return why
-        query_times = [query.at_s for query in case.queries(place) if query.source == known.address]
+        queries = case.queries(_switch_of(case, device))
+        query_times = [query.at_s for query in queries if query.source == known.address]
         elected = case.network.querier_of(gone, known.at_s, case.protocol) if gone else None
         if device in case.network.hosts and elected is not None and elected.supports_sources:
             querier = querier.adopting(elected.robustness, elected.advertised_interval_s)
@@ -254,7 +255,7 @@ def _why_inactive(case: TracedDatagram, device: str, config: SnoopingConfig) -> 
 
 def trace_lost_queries(case: TracedDatagram, device: str, goal: str) -> Iterator[Evidence]:
     """Describe the link or switch, if any, that blocks queries from ``device`` to ``goal``."""
-    querier = case.network.querier_of(device, case.at_s, case.protocol)
+    querier = case.querier_of(device)
     way = path_between(case.network, device, goal, case.at_s)
     for index, cable in enumerate(way):
         before = way[index - 1].far
@@ -326,16 +327,9 @@ def trace_missing_sources(case: TracedDatagram, switch: str) -> Iterator[Evidenc
 
 def trace_older_querier(case: TracedDatagram, switch: str) -> Evidence:
     """Name the querier in a switch's network that makes the receiver omit its sources, or return ""."""
-    domain = case.network.domain(switch)
-    for device in case.network.queriers():
-        place = device if device in case.network.switches else case.network.hosts[device].switch
-        querier = case.network.querier_of(device, case.at_s, case.protocol)
-        if (
-            place in domain
-            and querier is not None
-            and not querier.supports_sources
-            and not trace_silent_querier(case, device)
-        ):
+    for device in _possible_queriers(case, switch):
+        querier = case.querier_of(device)
+        if querier is not None and not querier.supports_sources and not trace_silent_querier(case, device):
             version = f"{case.protocol.upper()}v{querier.version}"
             return root_cause(
                 f"{device} sends {version} queries, so {case.receiver} omits the sources from its reports",
@@ -358,7 +352,7 @@ def trace_no_query_since(case: TracedDatagram, switch: str, last: Igmp) -> Itera
         return
     device = switch if last.sent else case.network.device_with(last.source)
     if not device:
-        if last.source in {"0.0.0.0", "::"}:  # noqa: S104  compares a recorded address; no socket is bound
+        if last.source in UNSPECIFIED:
             yield from _single_query(case, switch, last)
         return
     yield from _querier_silent_since(case, switch, device, last)
@@ -367,7 +361,7 @@ def trace_no_query_since(case: TracedDatagram, switch: str, last: Igmp) -> Itera
 
 
 def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: Igmp) -> Iterator[Evidence]:
-    if case.network.querier_of(device, case.at_s, case.protocol) is None:
+    if case.querier_of(device) is None:
         was_planned = case.network.querier_of(device, last.at_s, case.protocol) is not None
         if not was_planned and device in case.network.hosts and (programs := describe_programs(case, device)):
             yield f"that query came from a program ({programs}), whose query interval is unknown"
@@ -378,8 +372,7 @@ def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: 
             return
         yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
         return
-    place = device if device in case.network.switches else case.network.hosts[device].switch
-    if case.network.configure_count and place not in case.network.domain(switch):
+    if case.network.configure_count and _switch_of(case, device) not in case.network.domain(switch):
         changed = case.network.changes.cite_separation(device, switch)
         yield root_cause(f"the querier on {device} is no longer linked to {switch}{changed}")
         return
@@ -394,7 +387,7 @@ def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: 
     lost = tuple(trace_lost_queries(case, device, switch))
     if lost:
         yield from lost
-    elif (querier := case.network.querier_of(device, case.at_s, case.protocol)) is not None:
+    elif (querier := case.querier_of(device)) is not None:
         interval = f"the querier on {device} sends a query every {seconds(querier.query_interval_s)}"
         if case.at_s - last.at_s <= querier.query_interval_s:
             yield transient_cause(f"{interval}, and the next query is not due yet")
@@ -430,7 +423,7 @@ def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[Evi
     domain = case.network.domain(switch)
     hosts = (host.name for host in case.network.plan.querying_hosts if host.switch in domain)
     for device in (*domain, *hosts):
-        querier = case.network.querier_of(device, case.at_s, case.protocol)
+        querier = case.querier_of(device)
         if querier is not None and querier.address.is_unspecified:
             return
     for device in sorted(case.network.at(last.at_s).domain(switch)):
@@ -448,10 +441,8 @@ def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[Evi
 
 
 def _real_querier_silent(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
-    domain = case.network.domain(switch)
-    for device in case.network.queriers():
-        place = device if device in case.network.switches else case.network.hosts[device].switch
-        if place in domain and (why := trace_silent_querier(case, device)):
+    for device in _possible_queriers(case, switch):
+        if why := trace_silent_querier(case, device):
             yield why
             return
 
@@ -473,6 +464,5 @@ def forgery_of(case: TracedDatagram, query: Igmp) -> ExecutedStep | None:
 
 def response_time_s(case: TracedDatagram, source: str) -> float:
     """Return the maximum response time of the querier at ``source``, or the RFC default if it is unknown."""
-    device = case.network.device_with(source)
-    querier = case.network.querier_of(device, case.at_s, case.protocol) if device else None
+    querier = case.querier_of(case.network.device_with(source))
     return _DEFAULT_RESPONSE_S if querier is None else querier.max_response_s

@@ -10,9 +10,9 @@ from _mcast.plan.workloads.quorum_rules import device_interface, find_block, quo
 from ..observations.history import History
 from ..observations.model import ClusterQuorum
 from ..observations.phrases import describe_address_problem, format_time
-from .configured_names import with_port_names
+from .configured_names import with_chassis_names
 from .network_state import NetworkState
-from .reasons import sentences, with_chassis_names
+from .reasons import sentences
 from .steps import describe_interface_fault
 from .subject import TracedDatagram
 from .tools.messages import is_caused_by_step
@@ -44,7 +44,7 @@ def explain_quorum(history: History, cluster: PlanCorosync, node: str, at_s: flo
         return sentences(network, f"{node} has not reported any votes", *addresses) if has_reports else ""
     case = _QuorumCase(network, cluster, state, at_s)
     clauses = case.why_quorate() if state.quorate else case.why_not_quorate()
-    return with_chassis_names(network, with_port_names(network, sentences(network, *clauses, *addresses)))
+    return with_chassis_names(network, sentences(network, *clauses, *addresses))
 
 
 def explain_device_vote(history: History, cluster: PlanCorosync, node: str, at_s: float) -> str:
@@ -52,7 +52,7 @@ def explain_device_vote(history: History, cluster: PlanCorosync, node: str, at_s
     network = NetworkState(history, at_s)
     state = history.clusters.quorum(cluster.number, node, at_s)
     clauses = () if state is None else _QuorumCase(network, cluster, state, at_s).why_no_device_vote()
-    return with_chassis_names(network, with_port_names(network, sentences(network, *clauses)))
+    return with_chassis_names(network, sentences(network, *clauses))
 
 
 class _QuorumCase:

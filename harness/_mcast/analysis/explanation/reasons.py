@@ -6,7 +6,6 @@ that code knows whether the records prove the reason. A *root cause* is a settin
 failure, and a *consequence* is the effect on a switch. Unmarked reasons are evidence only.
 """
 
-import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
@@ -113,24 +112,3 @@ def _sentence(network: NetworkState, clause: str) -> str:
     if word.isalpha() and word not in network.device_names and word not in network.plan.port_names:
         clause = clause[0].upper() + clause[1:]
     return clause if clause.endswith(".") else f"{clause}."
-
-
-def names_vlan(text: str, vlan: int) -> bool:
-    """Return whether an explanation already mentions a VLAN by its number."""
-    return re.search(rf"\bVLAN {vlan}\b", text) is not None
-
-
-def with_chassis_names(network: NetworkState, text: str) -> str:
-    """Replace per-VLAN switch names such as ``core.52`` with ``core``, and mention each VLAN once."""
-    mentioned: set[int] = set()
-
-    def rename(match: re.Match[str]) -> str:
-        switch = network.switches.get(match[0])
-        if switch is None or switch.vlan is None:
-            return match[0]
-        if switch.vlan in mentioned or names_vlan(text, switch.vlan) or text.startswith(" (", match.end()):
-            return switch.chassis
-        mentioned.add(switch.vlan)
-        return f"{switch.chassis} (VLAN {switch.vlan})"
-
-    return re.sub(r"[\w-]+\.\d+\b(?!:\w|\.\d)", rename, text)

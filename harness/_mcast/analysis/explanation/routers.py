@@ -17,7 +17,7 @@ from . import rules
 from .queriers import trace_never_queried, trace_no_query_since
 from .reasons import Evidence, consequence, root_cause, transient_cause
 from .shared_querier import explain_lost_election, explain_pruning_without_queries, explain_untagged_queries
-from .subject import TracedDatagram
+from .subject import UNSPECIFIED, TracedDatagram
 from .versions import describe_unsupported_queries
 
 
@@ -27,7 +27,7 @@ def trace_missing_router_port(case: TracedDatagram, switch: str, port: str) -> I
     if line is not None and line.present:
         return
     here = case.queries(switch, port=port)
-    if line is not None and not line.present:
+    if line is not None:
         yield from _explain_removal(case, switch, line, here)
         if not here:  # the port was learned from the queries of another VLAN
             yield from explain_pruning_without_queries(case, switch)
@@ -74,7 +74,7 @@ def _explain_removal(
         statement=f"router port {place} on {switch} expired after {seconds(lives_s)}",
     )
     device = case.network.device_with(last[-1].source)
-    querier = case.network.querier_of(device or switch, case.at_s, case.protocol)
+    querier = case.querier_of(device or switch)
     if querier is not None and 0 < lives_s < querier.query_interval_s:
         rule = rules.setting(
             case.network.switches[switch], config, "router_port_interval", "router_port_interval_s"
@@ -138,7 +138,7 @@ def _queries_that_do_not_count(
     case: TracedDatagram, switch: str, port: str, here: tuple[Igmp, ...]
 ) -> Iterator[Evidence]:
     config = case.behaviour(switch)
-    nowhere = all(query.source in {"0.0.0.0", "::"} for query in here)  # noqa: S104  no socket is bound
+    nowhere = all(query.source in UNSPECIFIED for query in here)
     if nowhere and config is not None and not config.learn_router_from_zero:
         source = here[-1].source
         yield root_cause(

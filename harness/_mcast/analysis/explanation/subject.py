@@ -33,6 +33,9 @@ from .steps import ExecutedStep
 
 HEADER_BYTES = {4: 28, 6: 48}
 """Combined size of the IP and UDP headers in bytes (RFC 791 section 3.1, RFC 8200 section 3, RFC 768)."""
+UNSPECIFIED = frozenset({"0.0.0.0", "::"})  # noqa: S104  no socket is bound
+"""The recorded source addresses of queriers that have no address."""
+
 _MESSAGE_DSCP = {"igmp": 48, "mld": 0}
 """The DSCP with which Linux sends membership messages."""
 
@@ -228,6 +231,10 @@ class TracedDatagram:
     def behaviour(self, switch: str) -> SnoopingConfig | None:
         """Return a switch's snooping configuration for the group's protocol at ``at_s``."""
         return self.network.behaviour(switch, self.at_s, self.protocol)
+
+    def querier_of(self, device: str) -> QuerierConfig | None:
+        """Return a device's querier for the group's protocol at ``at_s``. ``device`` is "" if unknown."""
+        return self.network.querier_of(device, self.at_s, self.protocol) if device else None
 
     def tables(self, switch: str) -> Tables:
         """Return a switch's snooping tables at the time when the traced datagram is sent.

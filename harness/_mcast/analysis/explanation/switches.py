@@ -283,7 +283,7 @@ class _PortRules:
                 f"{format_time(last.at_s)}{in_brackets(last.cause)}"
             )
             device = self._case.network.device_with(last.address)
-            if device and self._case.network.querier_of(device, self._case.at_s, self._protocol) is None:
+            if device and self._case.querier_of(device) is None:
                 yield root_cause(f"the querier on {device} was {describe_querier_change(self._case, device)}")
             return
         if queries := self._case.queries(self._switch):
@@ -303,7 +303,7 @@ class _PortRules:
             return why, iter(()), self._setting("floods_link_groups")
         if group.version == 6:
             why = f"{self._switch} floods {group} because all nodes join that group without a report"
-        if self._config.lookup is Lookup.MAC and self._aliases_link_local():
+        if self._config.lookup is Lookup.MAC and not never_pruned(group):
             mac = multicast_mac(group).hex(":")
             flooded = "ff02::1" if group.version == 6 else "a group in 224.0.0.0/24"
             why = (
@@ -312,10 +312,6 @@ class _PortRules:
             )
             return why, iter(()), self._setting("lookup")
         return why, iter(()), rules.LINK_GROUPS[self._protocol]
-
-    def _aliases_link_local(self) -> bool:
-        group = self._case.stream.group
-        return not never_pruned(group)
 
     def _member(self) -> Finding:
         case = self._case

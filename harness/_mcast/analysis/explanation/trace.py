@@ -24,7 +24,7 @@ from ..observations.schedule import first_due
 from ..observations.spans import intersect
 from .bonds import describe_active_interface
 from .changed_settings import CITATION_PREFIX
-from .configured_names import with_configured_names, with_port_names
+from .configured_names import with_chassis_names, with_configured_names
 from .filters import explain_partition, filter_hop
 from .firewalls import describe_programs, trace_linux_state
 from .fragments import describe_fragment_loss, with_reassembly
@@ -42,7 +42,7 @@ from .port_faults import (
     port_vlans,
     separating_faults,
 )
-from .reasons import sentences, with_chassis_names
+from .reasons import sentences
 from .receiver_groups import explain_not_wanted, is_watched_at_interface
 from .routed_path import networks, router_hop
 from .storms import with_storm_control
@@ -205,7 +205,7 @@ def _assemble(
         at_s=case.at_s,
         hops=tuple(with_configured_names(network, hop) for hop in hops),
         delivered=delivered,
-        summary=with_chassis_names(network, with_port_names(network, summary)),
+        summary=with_chassis_names(network, summary),
     )
 
 
@@ -244,7 +244,7 @@ def explain_down_link(
         effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(changes[-1].at_s)}"
     else:
         effect = f"kronosnet link {number} from {node} to {peer} has not come up"
-    return with_chassis_names(network, with_port_names(network, sentences(network, cause, effect)))
+    return with_chassis_names(network, sentences(network, cause, effect))
 
 
 def _uses_knet(cluster: PlanCorosync, node: str) -> bool:

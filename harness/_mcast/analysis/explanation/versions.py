@@ -45,7 +45,7 @@ def describe_unsupported_queries(case: TracedDatagram, switch: str, device: str)
     Return an empty string if the version is supported.
     """
     config = case.behaviour(switch)
-    querier = case.network.querier_of(device, case.at_s, case.protocol)
+    querier = case.querier_of(device)
     if config is None or querier is None or querier.version <= config.newest_version:
         return ""
     return f"{device} sends {_named(config, querier.version)} queries"

@@ -86,8 +86,6 @@ class History:
         self.ended: Ended | None = None
         self.queries: dict[str, list[Queried]] = {}
         """The recorded IGMP and MLD queries, keyed by the name of the receiving host."""
-        self.steps: tuple[StepExecuted, ...] = ()
-        self.impairments: tuple[HostDisturbance, ...] = ()
         self.programs = ProgramLog()
         self.multicast: dict[str, MulticastLog] = {}
         """The flows and sockets of each host that has run user programs."""
@@ -148,8 +146,10 @@ class History:
                     steps.append(record)
                 case HostDisturbance():
                     impairments.append(record)
-                case Started() | Ended():
-                    self._take_frame(record)
+                case Started():
+                    self.started = record
+                case Ended():
+                    self.ended = record
                 case ProgramRecord():
                     self.programs.add(record)
                 case MulticastRecord():
@@ -196,13 +196,6 @@ class History:
         self._joins = members
         self.members = MembershipLog(self.plan, self._streams.values(), members, self.guard_s)
         self.switches = SwitchLog(self.plan, switch_events)
-
-    def _take_frame(self, record: Started | Ended) -> None:
-        """Store the run's start or end record."""
-        if isinstance(record, Started):
-            self.started = record
-        else:
-            self.ended = record
 
     def _take_power(self, records: list[NodeReset | NodeBooted]) -> None:
         """Add the resets and the following boots to the plan's timeline."""

@@ -138,12 +138,8 @@ def _lost(history: History, tool: PlanDiscovery, missing: _Mismatch) -> Violatio
     number = tool.first_request(host) - 1
     came = history.flow(tool.number, host).heard.get(peer)
     if came is not None and any(came):
-        cast, sender, receiver, number = (
-            Cast.UNICAST,
-            peer,
-            host,
-            next(n for n, count in enumerate(came) if count),
-        )
+        cast, sender, receiver = Cast.UNICAST, peer, host
+        number = next(n for n, count in enumerate(came) if count)
     else:
         cast, sender, receiver = Cast.MULTICAST, host, peer
     stream = history.answers(tool.number, cast)

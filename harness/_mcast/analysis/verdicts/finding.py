@@ -156,23 +156,27 @@ def matrix_of(selection: Selection, violations: Sequence[Violation]) -> Matrix |
         key = (pair.sender, pair.receiver)
         missing, judged = sums.get(key, (0, 0))
         sums[key] = (missing + pair.missing(), judged + pair.judged)
-    senders = tuple(dict.fromkeys(sender for sender, _ in sums))
     hearing = {receiver for _, receiver in sums}
     receivers = tuple(host for host in selection.hosts if host in hearing)
-    rows = tuple(tuple(_cell(sums.get((sender, host))) for host in receivers) for sender in senders)
+    cells = {ends: _cell(*counts) for ends, counts in sums.items()}
     wrong = {(violation.pair.sender, violation.pair.receiver) for violation in violations}
+    return build_matrix(cells, receivers, wrong)
+
+
+def build_matrix(
+    cells: dict[tuple[str, str], Reception], receivers: tuple[str, ...], wrong: set[tuple[str, str]]
+) -> Matrix:
+    """Arrange the results of (sender, receiver) pairs in rows. ``receivers`` orders the columns."""
+    senders = tuple(dict.fromkeys(sender for sender, _ in cells))
     return Matrix(
         senders=senders,
         receivers=receivers,
-        rows=rows,
+        rows=tuple(tuple(cells.get((s, r), Reception.NOT_JUDGED) for r in receivers) for s in senders),
         wrong=tuple((s, r) for s in senders for r in receivers if (s, r) in wrong),
     )
 
 
-def _cell(counts: tuple[int, int] | None) -> Reception:
-    if counts is None:
-        return Reception.NOT_JUDGED
-    missing, judged = counts
+def _cell(missing: int, judged: int) -> Reception:
     if missing == 0:
         return Reception.ALL
     return Reception.NOTHING if missing == judged else Reception.SOME

@@ -112,10 +112,7 @@ def describe_queue_overflow(history: History, slack_s: float) -> str:
     burst can overflow a queue that is large enough for the scheduled rate.
     """
     plan = history.plan
-    ends = (*plan.impaired, *(end for action in plan.actions for end in action.impaired))
-    queues = [
-        impairment.queue_bytes for end in ends for impairment in end.impairments if impairment.rate_bit_s
-    ]
+    queues = [item.queue_bytes for end in plan.impaired_ever for item in end.impairments if item.rate_bit_s]
     bytes_s = sum(
         len(stream.senders) * (stream.size + _HEADERS) * stream.rate_per_s for stream in plan.streams
     )

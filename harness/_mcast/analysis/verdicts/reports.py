@@ -17,9 +17,9 @@ from ..observations.cluster_startup import count_startup_messages
 from ..observations.history import History
 from ..observations.probe_log import PeerAnswers
 from ..observations.spans import Spans, subtract
-from . import model, phrases
-from .finding import Finding
-from .model import Matrix, Status
+from . import phrases
+from .finding import Finding, build_matrix
+from .model import Matrix, Reception, Status
 from .pairs import Pair, Violation
 lazy from .causes import explain_duplicates
 
@@ -321,22 +321,15 @@ def _matrix(reports: Sequence[_Report], wrong: Sequence[_OutOfRange]) -> Matrix 
     cells = {(report.peer, report.host): _sign(report) for report in reports if report.peer}
     if not cells:
         return None
-    senders = tuple(dict.fromkeys(peer for peer, _ in cells))
     receivers = tuple(dict.fromkeys(host for _, host in cells))
     bad = {(failure.report.peer, failure.report.host) for failure in wrong}
-    absent = model.Reception.NOT_JUDGED
-    return Matrix(
-        senders=senders,
-        receivers=receivers,
-        rows=tuple(tuple(cells.get((s, r), absent) for r in receivers) for s in senders),
-        wrong=tuple((s, r) for s in senders for r in receivers if (s, r) in bad),
-    )
+    return build_matrix(cells, receivers, bad)
 
 
-def _sign(report: _Report) -> model.Reception:
+def _sign(report: _Report) -> Reception:
     if not report.asked or not report.heard.received:
-        return model.Reception.NOTHING
-    return model.Reception.ALL if report.heard.received >= report.asked else model.Reception.SOME
+        return Reception.NOTHING
+    return Reception.ALL if report.heard.received >= report.asked else Reception.SOME
 
 
 # --- formatting ---------------------------------------------------------------------------------------------

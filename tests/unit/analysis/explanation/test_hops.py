@@ -6,13 +6,13 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 
 from _mcast.analysis.explanation import HopKind, explain
-from _mcast.analysis.explanation.path import exits
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import HostDisturbance, Membership, Sent
 from _mcast.net.protocols.snooping_config import Lookup
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, ImpairedEnd, PlanLink
 from support.fakes.factory import GROUP, plan, run, stream, traffic, two_switches
+from support.scenarios.paths import exits
 from tests.unit.analysis.explanation.story import (
     SPEED_ONE,
     acted,

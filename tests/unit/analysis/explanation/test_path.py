@@ -5,11 +5,12 @@ from pathlib import Path
 import pytest
 
 from _mcast.analysis.explanation.network_state import NetworkState
-from _mcast.analysis.explanation.path import exits, path_between
+from _mcast.analysis.explanation.path import path_between
 from _mcast.analysis.observations.history import History
 from _mcast.plan.build import build
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import load
+from support.scenarios.paths import exits
 
 NETWORK = """\
 scenario: Four switches, two ways

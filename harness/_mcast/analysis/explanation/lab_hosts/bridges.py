@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.topology import cables
 from ..model import Hop, HopKind
 from ..reasons import sentences
 from ..subject import TracedDatagram
@@ -24,14 +24,8 @@ def joining_hosts(case: TracedDatagram, start: str, goal: str) -> tuple[str, ...
     edges += ((host.owner, host.switch) for host in plan.hosts if host.owner in hosts)
     for port in plan.live_ports:
         edges += ((plan.host(port.members[0].host).owner, vlan.switch) for vlan in port.vlans)
-    before = breadth_first_search(goal, adjacency_lists(edges).__getitem__)
-    found = []
-    device = start
-    while device in before and device != goal:
-        device = before[device]
-        if device in hosts:
-            found.append(device)
-    return tuple(found)
+    devices = cables.path(edges, goal, start)[::-1]
+    return tuple(device for device in devices[1:] if device in hosts)
 
 
 def with_dropping_bridge(

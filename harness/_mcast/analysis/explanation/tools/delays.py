@@ -7,9 +7,9 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.phrases import format_time
 from _mcast.plan.types.model import Cast
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
-from ..configured_names import with_port_names
+from ..configured_names import with_chassis_names
 from ..network_state import NetworkState
-from ..reasons import sentences, with_chassis_names
+from ..reasons import sentences
 from ..routed_path import crossed_links
 from ..subject import TracedDatagram, link_effect
 from .messages import between_cluster_interfaces
@@ -37,7 +37,7 @@ def explain_delay(history: History, cluster: PlanCorosync, from_s: float, until_
                     f"timeout is {format_time(cluster.token_s)}"
                 )
                 cause = sentences(network, *dict.fromkeys(text for _, text in delays), effect)
-                return with_chassis_names(network, with_port_names(network, cause))
+                return with_chassis_names(network, cause)
     return ""
 
 

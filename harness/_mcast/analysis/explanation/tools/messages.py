@@ -19,8 +19,6 @@ from ..subject import TracedDatagram
 
 def cluster_of(case: TracedDatagram) -> PlanCorosync | None:
     """Return the cluster whose message is traced, or None for other traffic."""
-    if not case.network.plan.tools:
-        return None
     for tool in case.network.plan.tools:
         if isinstance(tool, PlanCorosync) and case.stream.number in (
             tool.number,

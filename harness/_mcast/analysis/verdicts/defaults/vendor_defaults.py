@@ -19,6 +19,7 @@ from ipaddress import ip_address
 from _mcast.analysis.observations.history import History
 from _mcast.net.protocols.dialect import Dialect, is_link_local_group, never_pruned, source_specific
 from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.forwarding_rules import LINK_LOCAL_MACS
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import FloodUntil, RelayTo, SnoopingConfig
 from _mcast.net.wire.ethernet import multicast_mac
@@ -38,7 +39,6 @@ _FIRST_RESPONSE_S = 10.0
 
 The value is the query's maximum response time.
 """
-_LINK_LOCAL_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -153,7 +153,7 @@ class Domain:
                 is_native=switch.data_plane is not DataPlane.EMULATED and not is_predicted,
                 did=replay(
                     self._history.switches.until(switch.name, max(until_s, 0.0)),
-                    self.dialect.name.lower(),
+                    self.dialect.value,
                     groups,
                     self._ports.get(switch.name, ()),
                     self._evaluated.from_s + self._evaluated.tolerated_s,
@@ -285,7 +285,7 @@ class Domain:
         }
         return (
             len(own) < len(self.groups)
-            or any(mac.startswith(_LINK_LOCAL_MACS) for mac in own)
+            or any(mac.startswith(LINK_LOCAL_MACS) for mac in own)
             or any(multicast_mac(group) in own for group in all_groups - self.groups if group.is_multicast)
         )
 
