@@ -97,7 +97,7 @@ def test_storm_disrupts_unicast_and_is_explained(tmp_path):
     outcome = run(tmp_path, LOOP)
     assert [verdict.status for verdict in outcome.verdicts] == [Status.FAILED, Status.PASSED]
     history = History(read(outcome.folder / FILE_NAME), outcome.plan)
-    assert history.flow(outcome.plan.streams[0].number, "n1").duplicates("n2")
+    assert max(history.flow(outcome.plan.streams[0].number, "n1").heard["n2"]) > 1
     stream = outcome.plan.streams[-1]
     hops = {at_s: explain(history, stream, "n1", "n2", at_s).hops for at_s in (1, 2.8)}
     assert any(hop.passes is None and "sw1, sw3" in hop.why for hop in hops[1])

@@ -48,11 +48,6 @@ class Flow:
         delays = memoryview(self.delays_us[host])[start:end]
         return compress(delays, memoryview(row)[start:end]) if missing else delays
 
-    def duplicates(self, receiver: str) -> int:
-        """Return how many datagrams the receiver's socket got more than once."""
-        row = self.heard.get(receiver)
-        return 0 if row is None else len(row) - row.count(0) - row.count(1)
-
     def add(self, record: Arrived) -> None:
         """Count the copies of a record, and store the delays and the order of the first copies."""
         if record.delays_us:

@@ -123,7 +123,6 @@ class SilentSender:
 
     stream: PlanStream
     sender: str
-    due: int
     error: str
 
 
@@ -181,7 +180,7 @@ def select(
 
 def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> SilentSender:
     errors = (error for start, end, error in flow.refused if intersect(normalise([(start, end)]), wanted))
-    return SilentSender(stream=stream, sender=sender, due=size(wanted), error=next(errors, ""))
+    return SilentSender(stream=stream, sender=sender, error=next(errors, ""))
 
 
 class _ReceiverSelector:

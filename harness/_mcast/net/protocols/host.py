@@ -104,11 +104,6 @@ class MembershipHost:
         """
 
     @property
-    def config(self) -> HostConfig:
-        """The host's IGMP or MLD configuration."""
-        return self._config
-
-    @property
     def version(self) -> int:
         """The IGMP or MLD version that the host currently uses.
 

@@ -44,7 +44,7 @@ def test_duplicates_are_counted():
     assert found.heard["n2"][1] == 3
     assert found.heard["n3"][1] == 1
     assert found.flooded["n4"][1] == 1
-    assert (found.duplicates("n2"), found.duplicates("n3"), found.duplicates("n4")) == (1, 0, 0)
+    assert {host: sum(row) for host, row in found.heard.items()} == {"n2": 3, "n3": 1}
 
 
 def test_duplicate_count_saturates_at_255():

@@ -34,7 +34,6 @@ class Call:
     """One iptables or ip6tables command, to be applied to a host's firewall tables."""
 
     def __init__(self, tables: Tables, tool: str, spec: Spec, text: str, line: int = 0) -> None:
-        self._tool = tool
         self._spec = spec
         self._text = text
         self._line = line

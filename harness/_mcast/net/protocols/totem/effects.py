@@ -60,23 +60,15 @@ class Gathering:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RingInstalled:
-    """An event that indicates that the Totem node has entered a new ring.
-
-    ``joined`` and ``left`` list the members that were added and removed compared with the node's previous
-    ring.
-    """
+    """An event that indicates that the Totem node has entered a new ring."""
 
     ring: RingId
     members: tuple[int, ...]
-    joined: tuple[int, ...]
-    left: tuple[int, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RetransmitRequested:
-    """The received token requests retransmission of these messages (corosync's "Retransmit List")."""
-
-    sequences: tuple[int, ...]
+    """The received token requests retransmission of messages (corosync's "Retransmit List")."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -434,9 +434,7 @@ class TotemNode:
         recovery.restore_messages(self._log)
         self._deliver(self._log.highest)
         self._deliver(self._log.highest, of=recovery.from_old_ring)
-        members, before = recovery.nodes, recovery.from_old_ring
-        joined = tuple(node for node in members if node not in before)
-        left = tuple(node for node in self.members if node not in before)
+        members = recovery.nodes
         self.state = State.OPERATIONAL
         self.members = members
         self._gather.restart(members)
@@ -446,7 +444,7 @@ class TotemNode:
         self._old_ring = self.ring
         self._recovery = None
         self.is_paused = self._synchronises
-        self._effects.append(RingInstalled(ring=self.ring, members=members, joined=joined, left=left))
+        self._effects.append(RingInstalled(ring=self.ring, members=members))
 
     # --- in a ring ------------------------------------------------------------------------------------------
 
@@ -463,9 +461,7 @@ class TotemNode:
         if self._recovery is None:
             log.release(min(token.all_received_up_to, self._repair.last_received, self._delivered_up_to))
         if token.retransmit:
-            self._effects.append(
-                RetransmitRequested(sequences=tuple(number for _, number in token.retransmit))
-            )
+            self._effects.append(RetransmitRequested())
         allowed = self._flow.allowed(token, self._backlog())
         again = self._repair.retransmit(token, log, allowed, self._pace.visits)
         self._effects += [SendToAll(message=message) for message in again]

@@ -144,8 +144,8 @@ def test_node_crash_is_detected_after_token_and_consensus_timeouts():
     cluster.stop(3)
     cluster.run_until(14)
     assert cluster.members()[1] == (1, 2)
-    (at_s, ring) = cluster.rings(1)[-1]
-    assert ring.left == (3,)
+    (_, previous), (at_s, ring) = cluster.rings(1)[-2:]
+    assert (previous.members, ring.members) == ((1, 2, 3), (1, 2))
     assert 3.65 + 4.38 - 0.7 < at_s - 5 < 3.65 + 4.38 + 0.1
 
 
