@@ -267,7 +267,7 @@ class AssumptionCode(StrEnum):
     NEIGHBOUR_TIMERS = "neighbour-timers", AssumptionKind.STAND_IN
     """A pass can depend on the random expiry of a neighbour entry, or on timers that ``speed`` omits."""
     REASSEMBLY_MEMORY = "reassembly-memory", AssumptionKind.STAND_IN
-    """Fragments may nearly fill a receiver's reassembly memory, which the model only estimates."""
+    """Fragments may fill the reassembly memory of a receiver or a bridge, which is only estimated."""
     REASSEMBLY_TIMER = "reassembly-timer", AssumptionKind.STAND_IN
     """A lab with a ``speed`` cannot scale the timeout of a reassembly memory that could fill."""
     SHARED_MEMBERSHIP = "shared-membership", AssumptionKind.STAND_IN
