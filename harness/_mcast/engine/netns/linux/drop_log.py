@@ -7,7 +7,7 @@ import struct
 from collections.abc import Iterator
 
 from _mcast.net.sockets.rtnetlink import parse_attributes
-from .netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
+from .netlink import HEADER, NLM_F_ACK, NetlinkSocket, encode_request
 from .nft import attribute, expression
 
 _GROUP = (61803).to_bytes(2)
@@ -25,9 +25,7 @@ def subscribe_to_drops(netlink: NetlinkSocket) -> None:
     body = bytes(2) + _GROUP + attribute(_CFG_CMD, _BIND) + attribute(_CFG_QTHRESH, 1)
     body += attribute(_CFG_MODE, struct.pack(">IBx", _COPIED_BYTES, _COPY_PACKET))
     netlink.subscribe()
-    netlink.request(
-        [HEADER.pack(HEADER.size + len(body), _MSG_CONFIG, NLM_F_REQUEST | NLM_F_ACK, 0, 0) + body]
-    )
+    netlink.request([encode_request(_MSG_CONFIG, NLM_F_ACK, body)])
 
 
 def read_drops(netlink: NetlinkSocket) -> Iterator[tuple[int, bytes]]:

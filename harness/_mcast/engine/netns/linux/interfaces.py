@@ -9,9 +9,10 @@ import socket
 import struct
 
 from _mcast.net.sockets.local_addresses import own_addresses
+from _mcast.net.sockets.rtnetlink import parse_attributes
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PlanHost
-from .netlink import HEADER, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NetlinkSocket, attributes
+from .netlink import HEADER, NLM_F_ACK, NLM_F_DUMP, NetlinkSocket, attributes, encode_request
 
 IGMPV2_REPORT_INTERVAL_MS = 10_000
 IGMPV3_REPORT_INTERVAL_MS = 1_000
@@ -43,11 +44,10 @@ def find_address(address: Address) -> tuple[int, bool]:
     """
     found = (0, False)
     with NetlinkSocket() as netlink:
-        request = _request(_RTM_GETADDR, NLM_F_DUMP, bytes(_ADDRESS_BODY.size))
+        request = encode_request(_RTM_GETADDR, NLM_F_DUMP, bytes(_ADDRESS_BODY.size))
         for message in list(netlink.dump(request)):
             _, _, flags, _, index = _ADDRESS_BODY.unpack_from(message, HEADER.size)
-            spans = attributes(message, HEADER.size + _ADDRESS_BODY.size, len(message))
-            values = {kind: message[start:end] for kind, start, end in spans}
+            values = parse_attributes(message[HEADER.size + _ADDRESS_BODY.size :])
             if values.get(_IFA_LOCAL, values.get(_IFA_ADDRESS)) != address.packed or flags & _IFA_F_DADFAILED:
                 continue
             if (link := _link_flags(netlink, index)) & _IFF_UP:
@@ -60,7 +60,7 @@ def all_addresses() -> frozenset[bytes]:
     """Return the MAC, IPv4 and IPv6 addresses of all interfaces, in packed form."""
     found = {own.address.packed for own in own_addresses()}
     with NetlinkSocket() as netlink:
-        for message in netlink.dump(_request(_RTM_GETLINK, NLM_F_DUMP, bytes(_LINK_BODY.size))):
+        for message in netlink.dump(encode_request(_RTM_GETLINK, NLM_F_DUMP, bytes(_LINK_BODY.size))):
             for kind, start, end in attributes(message, HEADER.size + _LINK_BODY.size, len(message)):
                 # Loopback interfaces have an address of zeros, and tunnels have an IP address here.
                 if kind == _IFLA_ADDRESS and end - start == _MAC_LENGTH and any(message[start:end]):
@@ -70,7 +70,7 @@ def all_addresses() -> frozenset[bytes]:
 
 def carriers(netlink: NetlinkSocket) -> dict[int, bool]:
     """Return whether each interface that is administratively up has a carrier, keyed by interface index."""
-    dump = netlink.dump(_request(_RTM_GETLINK, NLM_F_DUMP, bytes(_LINK_BODY.size)))
+    dump = netlink.dump(encode_request(_RTM_GETLINK, NLM_F_DUMP, bytes(_LINK_BODY.size)))
     links = (_LINK_BODY.unpack_from(message, HEADER.size) for message in dump)
     return {index: bool(flags & _IFF_LOWER_UP) for index, flags in links if flags & _IFF_UP}
 
@@ -89,16 +89,12 @@ def send_single_segments(interface: str) -> None:
     body = _LINK_BODY.pack(socket.if_nametoindex(interface), 0)
     body += _NUMBER_ATTRIBUTE.pack(_NUMBER_ATTRIBUTE.size, _IFLA_GSO_MAX_SEGS, 1)
     with NetlinkSocket(port=_FIXED_PORT) as netlink:
-        netlink.request([_request(_RTM_SETLINK, NLM_F_ACK, body)])
+        netlink.request([encode_request(_RTM_SETLINK, NLM_F_ACK, body)])
 
 
 def _link_flags(netlink: NetlinkSocket, index: int) -> int:
-    response = netlink.ask(_request(_RTM_GETLINK, 0, _LINK_BODY.pack(index, 0)))
+    response = netlink.ask(encode_request(_RTM_GETLINK, 0, _LINK_BODY.pack(index, 0)))
     return int(_LINK_BODY.unpack_from(response, HEADER.size)[1])
-
-
-def _request(kind: int, flags: int, body: bytes) -> bytes:
-    return HEADER.pack(HEADER.size + len(body), kind, NLM_F_REQUEST | flags, 0, 0) + body
 
 
 def interface_of(host: PlanHost) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 
 from _mcast.net.protocols.link_aggregation import HashPolicy
+from _mcast.net.sockets.rtnetlink import parse_attributes
 from _mcast.plan.types.bonds import BondOptions
 from .namespaces import create_namespace, inside
 from .netlink import (
@@ -19,10 +20,10 @@ from .netlink import (
     NLM_F_CREATE,
     NLM_F_DUMP,
     NLM_F_EXCL,
-    NLM_F_REQUEST,
     NetlinkSocket,
     RefusedError,
     attributes,
+    encode_request,
 )
 
 _RTM_NEWLINK, _RTM_DELLINK, _RTM_SETLINK = 16, 17, 19
@@ -93,8 +94,7 @@ def _attribute(kind: int, *parts: bytes) -> bytes:
 
 
 def _message(kind: int, index: int, body: bytes, *, flags: int = 0, family: int = 0) -> bytes:
-    payload = _LINK.pack(family, 0, index, 0, 0) + body
-    return HEADER.pack(HEADER.size + len(payload), kind, NLM_F_REQUEST | NLM_F_ACK | flags, 0, 0) + payload
+    return encode_request(kind, NLM_F_ACK | flags, _LINK.pack(family, 0, index, 0, 0) + body)
 
 
 def _link_info(kind: bytes, *data: bytes) -> bytes:
@@ -144,8 +144,7 @@ def vlan_snooping(bridge: int, *, on: bool) -> bytes:
 
 
 def _vlan_message(kind: int, flags: int, index: int, body: bytes) -> bytes:
-    payload = _VLAN.pack(_AF_BRIDGE, index) + body
-    return HEADER.pack(HEADER.size + len(payload), kind, NLM_F_REQUEST | flags, 0, 0) + payload
+    return encode_request(kind, flags, _VLAN.pack(_AF_BRIDGE, index) + body)
 
 
 def vlan_options(bridge: int, vlan: int, options: Mapping[str, int]) -> bytes:
@@ -171,7 +170,7 @@ def read_vlan_state(socket: NetlinkSocket, bridge: int, vlan: int) -> tuple[byte
     flags = _attribute(_DUMP_FLAGS, struct.pack("=I", _DUMP_GLOBAL))
     for message in socket.dump(_vlan_message(_RTM_GETVLAN, NLM_F_DUMP, bridge, flags)):
         for _, start, end in attributes(message, HEADER.size + _VLAN.size, len(message)):
-            found = _nested(message[start:end])
+            found = parse_attributes(message[start:end])
             (first,) = struct.unpack("=H", found[_GOPTS_ID])
             (last,) = struct.unpack("=H", found.get(_GOPTS_RANGE, found[_GOPTS_ID]))
             if first <= vlan <= last:
@@ -231,10 +230,10 @@ def finish_bond(index: int, options: BondOptions, members: Sequence[int]) -> byt
 
 def _bond_number(message: bytes, kind: int) -> int:
     """Return a 32-bit option from an RTM_NEWLINK message, or 0 if the link is not a bond or lacks it."""
-    info = _nested(_nested(message[HEADER.size + _LINK.size :]).get(_IFLA_LINKINFO, b""))
+    info = parse_attributes(_link_attributes(message).get(_IFLA_LINKINFO, b""))
     if info.get(_IFLA_INFO_KIND) != b"bond\0":
         return 0
-    return int.from_bytes(_nested(info[_IFLA_INFO_DATA]).get(kind, b""), sys.byteorder)
+    return int.from_bytes(parse_attributes(info[_IFLA_INFO_DATA]).get(kind, b""), sys.byteorder)
 
 
 def active_member(message: bytes) -> int:
@@ -254,8 +253,7 @@ def miimon_s(message: bytes) -> float:
 
 def master_of(message: bytes) -> int:
     """Return the interface index of a link's master, or 0 if it has none."""
-    fields = _nested(message[HEADER.size + _LINK.size :])
-    return int.from_bytes(fields.get(_IFLA_MASTER, b""), sys.byteorder)
+    return int.from_bytes(_link_attributes(message).get(_IFLA_MASTER, b""), sys.byteorder)
 
 
 def set_lacp(bond: int, lacp: str, *, is_fast: bool) -> bytes:
@@ -272,10 +270,10 @@ class BondMember:
     """
 
     def __init__(self, message: bytes) -> None:
-        info = _nested(_nested(message[HEADER.size + _LINK.size :]).get(_IFLA_LINKINFO, b""))
+        info = parse_attributes(_link_attributes(message).get(_IFLA_LINKINFO, b""))
         self._fields: dict[int, bytes] = {}
         if info.get(_IFLA_INFO_SLAVE_KIND) == b"bond\0":
-            self._fields = _nested(info[_IFLA_INFO_SLAVE_DATA])
+            self._fields = parse_attributes(info[_IFLA_INFO_SLAVE_DATA])
 
     @property
     def has_lacp_state(self) -> bool:
@@ -310,13 +308,8 @@ class BondMember:
         return tuple(self._fields.get(kind, b"\0")[0] for kind in (_ACTOR_PORT_STATE, _PARTNER_PORT_STATE))
 
 
-def is_negotiating(message: bytes) -> bool:
-    """Return whether an RTM_NEWLINK message describes a bond member that is still negotiating LACP."""
-    return BondMember(message).is_negotiating
-
-
-def _nested(data: bytes) -> dict[int, bytes]:
-    return {kind: data[first:last] for kind, first, last in attributes(data, 0, len(data))}
+def _link_attributes(message: bytes) -> dict[int, bytes]:
+    return parse_attributes(message[HEADER.size + _LINK.size :])
 
 
 def has_vlan_filtering() -> bool:

@@ -24,10 +24,11 @@ from .netlink import (
     NLM_F_CREATE,
     NLM_F_DUMP,
     NLM_F_EXCL,
-    NLM_F_REQUEST,
     NetlinkSocket,
     attributes,
+    encode_request,
 )
+from .nft import attribute
 from .sockets import INTERFACE_INDEX
 
 RTM_NEWMDB = 84
@@ -105,8 +106,7 @@ def read_lines(socket: NetlinkSocket) -> Iterator[Member | RouterPort]:
 
     The entries have the same types as the entries that are parsed from netlink notifications.
     """
-    request = HEADER.pack(HEADER.size + _BODY.size, RTM_GETMDB, NLM_F_REQUEST | NLM_F_DUMP, 0, 0)
-    for message in socket.dump(request + _BODY.pack(_AF_BRIDGE, 0)):
+    for message in socket.dump(encode_request(RTM_GETMDB, NLM_F_DUMP, _BODY.pack(_AF_BRIDGE, 0))):
         yield from parse(message)
 
 
@@ -137,11 +137,9 @@ def permanent_member(port: int, group: Address, *, present: bool, vlan: int = 0)
     """
     protocol = _ETH_P_IP if group.version == 4 else _ETH_P_IPV6
     entry = _ENTRY.pack(port, _MDB_PERMANENT, 0, vlan, group.packed) + protocol + bytes(2)
-    attribute = struct.pack("=HH", 4 + len(entry), _MDBA_SET_ENTRY) + entry
+    body = _BODY.pack(_AF_BRIDGE, INTERFACE_INDEX) + attribute(_MDBA_SET_ENTRY, entry)
     kind, flags = (RTM_NEWMDB, NLM_F_CREATE | NLM_F_EXCL) if present else (RTM_DELMDB, 0)
-    size = HEADER.size + _BODY.size + len(attribute)
-    header = HEADER.pack(size, kind, NLM_F_REQUEST | NLM_F_ACK | flags, 0, 0)
-    return header + _BODY.pack(_AF_BRIDGE, INTERFACE_INDEX) + attribute
+    return encode_request(kind, NLM_F_ACK | flags, body)
 
 
 class MemberTable:

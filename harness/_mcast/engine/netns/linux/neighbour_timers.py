@@ -7,7 +7,7 @@ import socket
 import struct
 from pathlib import Path
 
-from .netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
+from .netlink import NLM_F_ACK, NetlinkSocket, encode_request
 from .nft import attribute
 
 _RTM_SETNEIGHTBL = 67
@@ -38,8 +38,6 @@ def scale_neighbour_timers(interface: str, speed: float) -> None:
             if int((folder / name).read_bytes()) == default:
                 parameters += attribute(kind, struct.pack("=Q", round(default * unit_ms / speed)))
         body = struct.pack("=B3x", family) + attribute(_NDTA_NAME, table) + attribute(_NDTA_PARMS, parameters)
-        batch.append(
-            HEADER.pack(HEADER.size + len(body), _RTM_SETNEIGHTBL, NLM_F_REQUEST | NLM_F_ACK, 0, 0) + body
-        )
+        batch.append(encode_request(_RTM_SETNEIGHTBL, NLM_F_ACK, body))
     with NetlinkSocket() as netlink:
         netlink.request(batch, f"set the neighbour timers of {interface}")

@@ -15,6 +15,7 @@ from types import TracebackType
 from typing import Self
 
 from _mcast.errors import LabError
+from _mcast.net.sockets.packet import grow_buffer
 from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
 
 NETLINK_ROUTE = 0
@@ -52,7 +53,6 @@ _NETLINK_EXT_ACK = 11
 _NLM_F_ACK_TLVS = 0x200
 _NLMSGERR_ATTR_MSG = 1
 _SO_SNDBUFFORCE = 32
-_SO_RCVBUFFORCE = 33
 _SEND_OVERHEAD = 32
 """The part of the send buffer that the kernel reserves (netlink_sendmsg in net/netlink/af_netlink.c)."""
 _NFNL_BATCH_BEGIN = 0x10
@@ -83,6 +83,11 @@ class RefusedError(SystemCallError):
 
 class NotificationsLostError(LabError):
     """The receive buffer overflowed and notifications were lost. A new dump is needed to resynchronise."""
+
+
+def encode_request(kind: int, flags: int, body: bytes) -> bytes:
+    """Prefix a message body with its header. NLM_F_REQUEST is always set."""
+    return HEADER.pack(HEADER.size + len(body), kind, NLM_F_REQUEST | flags, 0, 0) + body
 
 
 def attributes(data: bytes, start: int, end: int) -> Iterator[tuple[int, int, int]]:
@@ -235,11 +240,7 @@ class NetlinkSocket:
 
         Use a dedicated socket for notifications.
         """
-        try:
-            self._socket.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, NOTIFICATION_BUFFER)
-        except PermissionError:
-            # Forcing requires CAP_NET_ADMIN in the initial user namespace. Otherwise rmem_max is the limit.
-            self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, NOTIFICATION_BUFFER)
+        grow_buffer(self._socket, NOTIFICATION_BUFFER)
         if self._socket.getsockname()[0] == 0:
             # The kernel skips a socket that has no port ID, because it mistakes it for the sender.
             self._socket.bind((0, 0))
@@ -349,9 +350,7 @@ class NetlinkSocket:
 
 
 def _batch_frame(kind: int) -> bytes:
-    return HEADER.pack(HEADER.size + 4, kind, NLM_F_REQUEST, 0, 0) + struct.pack(
-        ">BBH", 0, 0, _NFNL_SUBSYS_NFTABLES
-    )
+    return encode_request(kind, 0, struct.pack(">BBH", 0, 0, _NFNL_SUBSYS_NFTABLES))
 
 
 def _done_error(message: bytes) -> int:

@@ -3,7 +3,8 @@
 import struct
 from dataclasses import dataclass
 
-from .netlink import HEADER, NLM_F_DUMP, NLM_F_REQUEST, NetlinkSocket, attributes
+from _mcast.net.sockets.rtnetlink import parse_attributes
+from .netlink import HEADER, NLM_F_DUMP, NetlinkSocket, encode_request
 
 _RTM_GETQDISC = 38
 _TCA_KIND, _TCA_OPTIONS, _TCA_STATS = 1, 2, 3
@@ -31,12 +32,10 @@ class Qdisc:
 
 def read_qdiscs() -> dict[tuple[int, int, int], Qdisc]:
     """Return all queueing disciplines, keyed by interface index, handle and parent."""
-    request = HEADER.pack(HEADER.size + _BODY.size, _RTM_GETQDISC, NLM_F_REQUEST | NLM_F_DUMP, 0, 0)
     found = {}
     with NetlinkSocket(port=_PORT) as netlink:
-        for message in netlink.dump(request + bytes(_BODY.size)):
-            spans = attributes(message, HEADER.size + _BODY.size, len(message))
-            values = {kind: message[start:end] for kind, start, end in spans}
+        for message in netlink.dump(encode_request(_RTM_GETQDISC, NLM_F_DUMP, bytes(_BODY.size))):
+            values = parse_attributes(message[HEADER.size + _BODY.size :])
             sent, backlog = _STATISTICS.unpack_from(values[_TCA_STATS])
             delay_s = 0.0
             if values[_TCA_KIND] == b"netem\0":

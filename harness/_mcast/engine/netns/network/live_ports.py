@@ -119,7 +119,8 @@ class LivePorts:
         for host in self._plan.hosts:  # a bond on direct cables has a carrier before it carries traffic
             if host.has_linux_state and host.up and is_cable(host.switch):
                 with inside(self._fabric.host_fd(host.name)), NetlinkSocket() as socket:
-                    if layers.is_negotiating(socket.ask(get_link(self._fabric.host_index(host.name)))):
+                    link = socket.ask(get_link(self._fabric.host_index(host.name)))
+                    if layers.BondMember(link).is_negotiating:
                         return True
         return False
 

@@ -21,6 +21,7 @@ from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.net.sockets.bpf import CONTROL_FRAMES
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Frame, Tap
+from _mcast.net.sockets.rtnetlink import parse_attributes
 from _mcast.net.wire import membership
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PeerKind, PlanSwitch
@@ -37,7 +38,7 @@ from ..linux.mdb import (
     read_router_ports,
 )
 from ..linux.namespaces import inside
-from ..linux.netlink import HEADER, NetlinkSocket, NotificationsLostError, attributes
+from ..linux.netlink import HEADER, NetlinkSocket, NotificationsLostError
 from ..recording.clock import Clock
 from ..recording.journal import LabJournal
 from .mac_table import flush_switch_ports
@@ -533,18 +534,15 @@ def queriers_in(message: bytes, own: Mapping[Dialect, Address] | None = None) ->
 
 def _find_attribute(message: bytes, path: Iterable[int]) -> bytes:
     """Return the value of a nested attribute in an RTM_NEWLINK message, or b"" if it is absent."""
-    start, end = HEADER.size + _LINK_BODY, len(message)
-    for wanted in path:
-        found = [(first, last) for kind, first, last in attributes(message, start, end) if kind == wanted]
-        if not found:
-            return b""
-        start, end = found[0]
-    return message[start:end]
+    value = message[HEADER.size + _LINK_BODY :]
+    for kind in path:
+        value = parse_attributes(value).get(kind, b"")
+    return value
 
 
 def parse_querier_state(state: bytes, own: Mapping[Dialect, Address] | None) -> dict[Dialect, Address]:
     """Return the address of each dialect's querier from the kernel's querier state attribute."""
-    named = {kind: state[first:last] for kind, first, last in attributes(state, 0, len(state))}
+    named = parse_attributes(state)
     queriers = {
         dialect: ip_address(named[kind]) for dialect, kind in _QUERIER_ADDRESSES.items() if kind in named
     }

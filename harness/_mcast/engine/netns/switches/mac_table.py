@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from _mcast.net.sockets.rtnetlink import dump, parse_attributes
 from _mcast.plan.types.devices import PeerKind, Port
 from ..linux.namespaces import inside
-from ..linux.netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
+from ..linux.netlink import NLM_F_ACK, NetlinkSocket, encode_request
 
 _RTM_SETLINK = 19
 _AF_BRIDGE = 7
@@ -46,4 +46,4 @@ def flush_switch_ports(namespace: int, ports: Iterable[Port]) -> None:
 
 def _flush_message(index: int) -> bytes:
     body = _BODY.pack(_AF_BRIDGE, 0, index, 0, 0, 8, _NESTED_PROTINFO, 4, _IFLA_BRPORT_FLUSH)
-    return HEADER.pack(HEADER.size + len(body), _RTM_SETLINK, NLM_F_REQUEST | NLM_F_ACK, 0, 0) + body
+    return encode_request(_RTM_SETLINK, NLM_F_ACK, body)

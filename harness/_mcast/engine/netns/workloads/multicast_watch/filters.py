@@ -13,9 +13,9 @@ from _mcast.engine.netns.linux.netlink import (
     HEADER,
     NETLINK_NETFILTER,
     NLM_F_DUMP,
-    NLM_F_REQUEST,
     NetlinkSocket,
     RefusedError,
+    encode_request,
 )
 from _mcast.errors import LabError
 from _mcast.net.sockets.memberships import THREAD_PROC_NET
@@ -75,7 +75,7 @@ def find_unroutable(arrivals: Iterable[tuple[str, bytes]]) -> Iterator[str]:
             body += nft.attribute(_RTA_SRC, source)
             body += nft.attribute(_RTA_IIF, struct.pack("=I", socket.if_nametoindex(interface)))
             try:
-                netlink.ask(HEADER.pack(HEADER.size + len(body), _RTM_GETROUTE, NLM_F_REQUEST, 0, 0) + body)
+                netlink.ask(encode_request(_RTM_GETROUTE, 0, body))
             except RefusedError:
                 yield f"{interface} {socket.inet_ntoa(source)}"
 
