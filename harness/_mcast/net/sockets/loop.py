@@ -17,6 +17,7 @@ import select
 import time
 from collections.abc import Callable
 from itertools import count
+from typing import Protocol
 
 from _mcast.errors import LabError
 from .system_calls import wait_readable
@@ -37,6 +38,17 @@ _MAX_WAIT_S = 1e6
 
 epoll_wait(2) takes milliseconds as an int, so longer waits are split into several calls.
 """
+
+
+class Watchable(Protocol):
+    """A socket, or an object that wraps a socket."""
+
+    def fileno(self) -> int:
+        """Return the file descriptor."""
+        ...
+
+    def close(self) -> None:
+        """Close the file descriptor."""
 
 
 class Loop:
@@ -66,6 +78,11 @@ class Loop:
         """Stop watching a descriptor. Do nothing if it is not being watched."""
         if self._readers.pop(descriptor, None) is not None:
             self._epoll.unregister(descriptor)
+
+    def unwatch_and_close(self, sock: Watchable) -> None:
+        """Close a socket, and stop watching it if it is being watched."""
+        self.unwatch(sock.fileno())
+        sock.close()
 
     def call_at(self, due_s: float, callback: Callback) -> None:
         """Call ``callback`` at ``due_s``, or as soon as possible afterwards."""

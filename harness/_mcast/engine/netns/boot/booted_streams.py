@@ -1,13 +1,12 @@
 """Keep the streams of booted nodes on the interfaces to which the nodes assign their addresses."""
 
-from contextlib import suppress
 from functools import partial
 
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Plan
+from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import ADDRESS_CHANGES, find_address
-from ..linux.netlink import NetlinkSocket, NotificationsLostError
 from ..workloads.traffic import Enter, TrafficSockets
 
 
@@ -22,7 +21,7 @@ class BootedStreams:
         self._traffic = traffic
         self._enter = enter
         self._loop = loop
-        self._watchers: dict[str, NetlinkSocket] = {}
+        self._watchers: dict[str, ChangeWatcher] = {}
         self._missing: dict[str, set[Address]] = {}
         """The addresses that each node has not been able to use since it booted."""
 
@@ -32,25 +31,17 @@ class BootedStreams:
         for host in self._plan.interfaces_of(node):
             self._missing[node].update(filter(None, (host.address, host.address6)))
         with self._enter(node):
-            watcher = self._watchers[node] = NetlinkSocket()
-        watcher.subscribe(*ADDRESS_CHANGES)
-        self._loop.watch(watcher.fileno(), partial(self._read_notifications, node))
+            self._watchers[node] = ChangeWatcher(self._loop, ADDRESS_CHANGES, partial(self._update, node))
         self._update(node)
 
     def forget(self, node: str) -> None:
         """Stop following a node, if it is being followed."""
         if (watcher := self._watchers.pop(node, None)) is not None:
-            self._loop.unwatch(watcher.fileno())
             watcher.close()
 
     def are_ready(self) -> bool:
         """Return whether all nodes can use all their addresses."""
         return not any(self._missing.values())
-
-    def _read_notifications(self, node: str) -> None:
-        with suppress(NotificationsLostError):
-            self._watchers[node].receive()
-        self._update(node)
 
     def _update(self, node: str) -> None:
         with self._enter(node):

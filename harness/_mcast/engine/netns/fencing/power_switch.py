@@ -40,8 +40,7 @@ class PowerSwitch:
 
     def _stop_listening(self, node: str) -> None:
         if (sock := self._sockets.pop(node, None)) is not None:
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
 
     def _receive(self, by: str, sock: socket.socket) -> None:
         request, sender = sock.recvfrom(fence_agent.MESSAGE_SIZE)

@@ -133,5 +133,4 @@ class EmulatedHost:
 
     def close(self) -> None:
         """Close the host's packet socket."""
-        self._loop.unwatch(self._tap.fileno())
-        self._tap.close()
+        self._loop.unwatch_and_close(self._tap)

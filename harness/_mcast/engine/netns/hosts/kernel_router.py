@@ -107,5 +107,4 @@ class KernelRouter:
 
     def close(self) -> None:
         """Close the socket, which removes the interfaces and the entries."""
-        self._loop.unwatch(self._socket.fileno())
-        self._socket.close()
+        self._loop.unwatch_and_close(self._socket)

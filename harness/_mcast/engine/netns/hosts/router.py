@@ -155,8 +155,7 @@ class RouterQuerier:
         """Close the sockets."""
         if self._stack is not None:
             self._stack.close()
-        self._loop.unwatch(self._tap.fileno())
-        self._tap.close()
+        self._loop.unwatch_and_close(self._tap)
 
 
 class StackSender:

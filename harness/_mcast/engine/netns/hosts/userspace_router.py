@@ -77,8 +77,7 @@ class UserspaceRouter:
         """Close every socket."""
         self.rules.close()
         for sock in self._sockets.values():
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
 
 
 def _open(device: str) -> socket.socket:

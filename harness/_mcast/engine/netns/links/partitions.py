@@ -10,7 +10,6 @@ covers unicast from an address that is new, or that hosts on both sides have (a 
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
-from contextlib import suppress
 from functools import partial
 
 from _mcast.net.sockets.loop import Loop
@@ -19,9 +18,9 @@ from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.types.partitions import Partition
 from _mcast.scenario.profiles import DataPlane
 from ..linux import matches, nft
+from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import ADDRESS_CHANGES, all_addresses
 from ..linux.namespaces import inside
-from ..linux.netlink import NetlinkSocket, NotificationsLostError
 from ..linux.nft import Base, Hook, Rule
 from .fabric import Fabric
 from .filters import FilterTable, InstalledTables
@@ -56,7 +55,7 @@ class Partitions:
         self._fabric = fabric
         self._loop = loop
         self._active: Sequence[Partition] = ()
-        self._watchers: dict[str, NetlinkSocket] = {}
+        self._watchers: dict[str, ChangeWatcher] = {}
         self._addresses: dict[str, frozenset[bytes]] = {}
         """The current MAC and IP addresses of each node and router."""
         self._planned = frozenset(address.packed for host in plan.hosts for address in host.ip_addresses)
@@ -103,21 +102,17 @@ class Partitions:
 
     def _watch(self, host: str) -> None:
         with inside(self._fabric.host_fd(host)):
-            watcher = self._watchers[host] = NetlinkSocket()
-            watcher.subscribe(*ADDRESS_CHANGES)
+            update = partial(self._update_addresses, host)
+            self._watchers[host] = ChangeWatcher(self._loop, ADDRESS_CHANGES, update)
             self._addresses[host] = all_addresses()
-        self._loop.watch(watcher.fileno(), partial(self._update_addresses, host))
 
     def _stop_watching(self) -> None:
         for watcher in self._watchers.values():
-            self._loop.unwatch(watcher.fileno())
             watcher.close()
         self._watchers.clear()
         self._addresses.clear()
 
     def _update_addresses(self, host: str) -> None:
-        with suppress(NotificationsLostError):
-            self._watchers[host].receive()
         with inside(self._fabric.host_fd(host)):
             addresses = all_addresses()
         if addresses != self._addresses[host]:

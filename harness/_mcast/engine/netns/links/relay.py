@@ -226,8 +226,7 @@ class Relay:
     def close(self) -> None:
         """Close all sockets and discard any queued frames."""
         for sock in self._sockets():
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
         if self._bypass is not None:
             self._bypass.close()
         self._due, self._directions, self._bypass = [], {}, None

@@ -1,15 +1,15 @@
 """Join the two halves of relayed links in the kernel, so that the links behave like direct links."""
 
 from collections.abc import Mapping
-from contextlib import suppress
 from socket import if_nameindex
 
 from _mcast.net.sockets.loop import Loop
 from ..linux import error_hints, nft
+from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import LINK_CHANGES, carriers
 from ..linux.messages import set_link
 from ..linux.namespaces import inside
-from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 
 _TABLE = (nft.NFPROTO_NETDEV, "bypass")
 
@@ -28,15 +28,14 @@ class Bypass:
     """Forwards frames and carrier changes from each of the relay's interfaces to its ``peers`` entry."""
 
     def __init__(self, namespace: int, peers: Mapping[str, str], loop: Loop) -> None:
-        self._loop = loop
         with inside(namespace):
             indexes = {name: index for index, name in if_nameindex()}
             self._rules = NetlinkSocket(NETLINK_NETFILTER)
-            self._links, self._watcher = NetlinkSocket(), NetlinkSocket()
+            self._links = NetlinkSocket()
         self._peers = {indexes[source]: indexes[sink] for source, sink in peers.items()}
         connect_interfaces(self._rules, {source: indexes[sink] for source, sink in peers.items()})
-        self._watcher.subscribe(LINK_CHANGES)
-        loop.watch(self._watcher.fileno(), self._forward_carriers)
+        with inside(namespace):
+            self._watcher = ChangeWatcher(loop, [LINK_CHANGES], self._forward_carriers)
 
     def stop_forwarding(self, source: str) -> None:
         """Leave the frames that arrive on an interface to the relay."""
@@ -44,14 +43,11 @@ class Bypass:
 
     def close(self) -> None:
         """Close all sockets."""
-        self._loop.unwatch(self._watcher.fileno())
         for socket in (self._rules, self._links, self._watcher):
             socket.close()
 
     def _forward_carriers(self) -> None:
         """Let the far end of a link notice that a program has set its own interface down or up."""
-        with suppress(NotificationsLostError):
-            self._watcher.receive()
         up = carriers(self._links)
         for source, sink in self._peers.items():
             if source in up and up[source] != (sink in up):

@@ -2,7 +2,6 @@
 
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 
 from _mcast.analysis.observations.model import Remark
@@ -15,10 +14,11 @@ from _mcast.plan.types.model import End, Plan, PlanHost
 from ..links.fabric import Fabric
 from ..links.live_fabric import LiveFabric
 from ..linux import layers
+from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import LINK_CHANGES
 from ..linux.link_states import get_link, get_links
 from ..linux.namespaces import inside
-from ..linux.netlink import NetlinkSocket, NotificationsLostError
+from ..linux.netlink import NetlinkSocket
 from ..recording.clock import Clock
 from .drivers import SwitchDriver
 from .port_monitor import LACP_TICK_S, PortMonitor
@@ -47,7 +47,7 @@ class LivePorts:
         self._loop = loop
         self._clock = clock
         self._monitors = [self._create_monitor(port) for port in plan.live_ports]
-        self._watchers: dict[str, NetlinkSocket] = {}
+        self._watchers: dict[str, ChangeWatcher] = {}
         """For each host, a socket that reports the link changes in the namespace of its live ports."""
         self._hosts = [plan.host(name) for name in by_interface(plan.live_ports)]
         self._ends = {End(device=host.switch, port=host.port): host for host in self._hosts}
@@ -126,13 +126,10 @@ class LivePorts:
 
     def _watch(self, host: PlanHost) -> None:
         with inside(self._live_fabric.member_fd(host.name)):
-            watcher = self._watchers[host.owner] = NetlinkSocket()
-        watcher.subscribe(LINK_CHANGES)
-        self._loop.watch(watcher.fileno(), partial(self._read_notifications, host.owner))
+            update = partial(self._update_ports, host.owner)
+            self._watchers[host.owner] = ChangeWatcher(self._loop, [LINK_CHANGES], update)
 
-    def _read_notifications(self, owner: str) -> None:
-        with suppress(NotificationsLostError):
-            self._watchers[owner].receive()
+    def _update_ports(self, owner: str) -> None:
         for monitor in self._monitors:
             if self._plan.host(monitor.port.members[0].host).owner == owner:
                 monitor.update()
@@ -165,5 +162,4 @@ class LivePorts:
         for monitor in self._monitors:
             monitor.close()
         for watcher in self._watchers.values():
-            self._loop.unwatch(watcher.fileno())
             watcher.close()

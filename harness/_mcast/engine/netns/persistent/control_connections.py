@@ -54,8 +54,7 @@ class ControlServer:
     def close(self) -> None:
         """Close all sockets, except the connections of clients that are waiting for this process to exit."""
         for sock in (*self._listening, *(sock for sock, _ in self._asking.values())):
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
         self._listening.clear()
         self._asking.clear()
 

@@ -151,6 +151,5 @@ class EmulatedSwitch(SnoopingDriver):
 
         The remaining resources are removed together with the network namespace.
         """
-        self._loop.unwatch(self._tap.fileno())
-        self._tap.close()
+        self._loop.unwatch_and_close(self._tap)
         self._data_plane.close()

@@ -517,8 +517,7 @@ class KernelBridge:
     def close(self) -> None:
         """Close the sockets that monitor the bridge."""
         for watched in (self._tap, self._notifications):
-            self._loop.unwatch(watched.fileno())
-            watched.close()
+            self._loop.unwatch_and_close(watched)
         self._asking.close()
 
 

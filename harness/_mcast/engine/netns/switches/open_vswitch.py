@@ -381,10 +381,9 @@ class OpenVSwitch:
     def close(self) -> None:
         """Shut down the switch."""
         self._closed = True
-        self._loop.unwatch(self._tap.fileno())
+        self._loop.unwatch_and_close(self._tap)
         if self.vswitchd.ready:
             self._loop.unwatch(self.vswitchd.control.fileno())
-        self._tap.close()
         self.vswitchd.close()
 
 

@@ -54,8 +54,7 @@ class RealSwitchRelay(PassthroughSwitch):
         """Stop relaying. The caller closes the external ports."""
         for tap, port in self._links:
             self._loop.unwatch(port.fileno())
-            self._loop.unwatch(tap.fileno())
-            tap.close()
+            self._loop.unwatch_and_close(tap)
 
 
 def _relay_to_switch(tap: Tap, port: ExternalPort) -> None:

@@ -47,8 +47,7 @@ class Capture:
         try:
             self._read()
         finally:
-            self._loop.unwatch(self._tap.fileno())
-            self._tap.close()
+            self._loop.unwatch_and_close(self._tap)
             try:
                 self._file.close()
             except OSError as error:

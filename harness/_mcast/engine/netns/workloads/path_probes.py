@@ -106,8 +106,7 @@ class Probes:
     def close(self) -> None:
         """Close all sockets."""
         for sock in (*self._sockets.values(), *self._senders.values(), *self._accepted):
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
         for collection in (self._sockets, self._senders, self._accepted, self._interfaces, self._awaited):
             collection.clear()
 

@@ -83,5 +83,4 @@ class QuerySniffers:
 
     def _close(self, name: str) -> None:
         tap, _ = self._taps.pop(name)
-        self._loop.unwatch(tap.fileno())
-        tap.close()
+        self._loop.unwatch_and_close(tap)

@@ -107,18 +107,13 @@ class Repeaters:
     def renew(self, name: str) -> None:
         """Follow a watched host into the new namespace in which it boots."""
         if name in self._taps:
-            self._close(name)
+            self._loop.unwatch_and_close(self._taps.pop(name))
             self._open(name)
 
     def close(self) -> None:
         """Stop watching all hosts."""
         for name in list(self._taps):
-            self._close(name)
-
-    def _close(self, name: str) -> None:
-        tap = self._taps.pop(name)
-        self._loop.unwatch(tap.fileno())
-        tap.close()
+            self._loop.unwatch_and_close(self._taps.pop(name))
 
     def _read(self, name: str) -> None:
         """Count a host's copies. Raises LoopError if they are a storm."""

@@ -316,14 +316,11 @@ class TrafficSockets:
     def _close_receiver(self, key: ReceiverKey) -> None:
         if (sock := self._receivers.pop(key, None)) is not None:
             self._drops.pop(f"{key[0]}/{sock.fileno()}", None)
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
 
     def _close_taps(self, hosts: Container[str]) -> None:
         for key in [key for key in self._taps if key[0] in hosts]:
-            sock = self._taps.pop(key)
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(self._taps.pop(key))
 
     # --- membership ---------------------------------------------------------------------------------------
 
