@@ -31,16 +31,18 @@ from ..protocols.probes.program import (
 from ..wire.membership import Address
 from . import bpf
 from .groups import (
+    FAMILIES,
     InterfaceSelector,
     Target,
     change_membership,
+    count_drops,
+    forbid_fragmentation,
     receive_only_joined,
     send_groups_via,
     sockaddr,
 )
 from .loop import Alarm, Loop
 
-_FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _ANY = {4: "0.0.0.0", 6: "::"}  # noqa: S104  wildcard addresses for a server that has no local address set
 _MAX_DATAGRAM = 65536
 _READ_BATCH = 64
@@ -57,10 +59,6 @@ It is the CMSG_SPACE of a hop limit (24) plus an in6_pktinfo (40) on 64-bit Linu
 _IP_TTL, _IP_PKTINFO, _IP_RECVTTL, _IP_FREEBIND = 2, 8, 12, 15  # linux/in.h
 _IPV6_RECVPKTINFO, _IPV6_PKTINFO, _IPV6_RECVHOPLIMIT, _IPV6_HOPLIMIT = 49, 50, 51, 52  # linux/in6.h
 _HOPS_LEFT = ((socket.IPPROTO_IP, _IP_TTL), (socket.IPPROTO_IPV6, _IPV6_HOPLIMIT))
-_SO_MEMINFO = 55
-_MTU_DISCOVER = {4: (socket.IPPROTO_IP, 10), 6: (socket.IPPROTO_IPV6, 23)}  # linux/in.h, linux/in6.h
-_PMTUDISC_PROBE = 3
-"""The mode that forbids fragmentation and ignores the path MTU that the kernel has learned."""
 
 
 class Clock(Protocol):
@@ -119,27 +117,27 @@ class ProbeSockets:
         """
         self.group: socket.socket | None = None
         self.others: list[socket.socket] = []
-        self.own = self.sender = self._open(wanted, buffer=wanted.buffer)
+        self.own = self.sender = self._open(wanted)
         try:
             self._set_up(self.own, wanted, wanted.port)
             self.port: int = self.own.getsockname()[1]
             if wanted.sends_from is not None:
-                self.sender = self._open(wanted, buffer=wanted.buffer)
+                self.sender = self._open(wanted)
                 self._set_up(self.sender, wanted, wanted.sends_from)
             if wanted.group is not None:
                 self._open_group(wanted, wanted.group)
             for other in wanted.others:
-                self.others.append(self._open(other, buffer=other.buffer))
+                self.others.append(self._open(other))
                 self._set_up(self.others[-1], other, other.port)
         except OSError:
             self.close()
             raise
 
-    def _open(self, wanted: SocketSpec, *, buffer: int | None) -> socket.socket:
-        sock = socket.socket(_FAMILIES[wanted.version], socket.SOCK_DGRAM | socket.SOCK_CLOEXEC)
-        if buffer is not None:
-            sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer)
-            sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, buffer)
+    def _open(self, wanted: SocketSpec) -> socket.socket:
+        sock = socket.socket(FAMILIES[wanted.version], socket.SOCK_DGRAM | socket.SOCK_CLOEXEC)
+        if wanted.buffer is not None:
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, wanted.buffer)
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, wanted.buffer)
         if wanted.version == 4:
             sock.setsockopt(socket.IPPROTO_IP, _IP_RECVTTL, 1)
         else:
@@ -155,7 +153,7 @@ class ProbeSockets:
             own.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS, hops)
         send_groups_via(own, wanted.version, self._via, hops=wanted.hops, loop=wanted.loop)
         if not wanted.fragments:
-            own.setsockopt(*_MTU_DISCOVER[wanted.version], _PMTUDISC_PROBE)
+            forbid_fragmentation(own, wanted.version)
         if wanted.broadcast:
             own.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
         if wanted.local is None:
@@ -172,7 +170,7 @@ class ProbeSockets:
             own.connect(sockaddr(wanted.peer.address, wanted.peer.port, self._zone))
 
     def _open_group(self, wanted: SocketSpec, group: Address) -> None:
-        sock = self.group = self._open(wanted, buffer=wanted.buffer)
+        sock = self.group = self._open(wanted)
         if wanted.shared:
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         if group.is_multicast:
@@ -196,10 +194,7 @@ class ProbeSockets:
         """
         group = None if self.is_filtered else self.group
         opened = (sock for sock in (self.own, group, *self.others) if sock is not None and sock.fileno() >= 0)
-        return self._dropped + sum(
-            int(struct.unpack("=9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8])
-            for sock in opened
-        )
+        return self._dropped + sum(map(count_drops, opened))
 
     def target(self, to: Endpoint) -> Target:
         """Convert an endpoint to a socket address for sendto."""

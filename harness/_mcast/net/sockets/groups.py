@@ -1,4 +1,4 @@
-"""Socket options for multicast membership and interface selection in IPv4 and IPv6.
+"""Socket options for multicast membership, interface selection and fragmentation in IPv4 and IPv6.
 
 The options follow ip(7), ipv6(7) and the protocol-independent joins of RFC 3678 section 5. Constants that
 Python lacks come from linux/in.h and linux/in6.h. Kernel errors are raised as OSError.
@@ -13,6 +13,12 @@ from ipaddress import IPv4Address
 
 from ..wire.membership import Address
 
+FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
+"""The address family of each IP version."""
+
+_MTU_DISCOVER = {4: (socket.IPPROTO_IP, 10), 6: (socket.IPPROTO_IPV6, 23)}
+_PMTUDISC_PROBE = 3
+_SO_MEMINFO = 55
 _IP_MULTICAST_ALL = 49  # 0 delivers only the groups that this socket joined
 _IPV6_MULTICAST_ALL = 29
 _IP_ADD_SOURCE_MEMBERSHIP, _IP_DROP_SOURCE_MEMBERSHIP = 39, 40
@@ -73,6 +79,16 @@ def receive_only_joined(sock: socket.socket, version: int) -> None:
         sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
     else:
         sock.setsockopt(socket.IPPROTO_IPV6, _IPV6_MULTICAST_ALL, 0)
+
+
+def forbid_fragmentation(sock: socket.socket, version: int) -> None:
+    """Make a socket send only unfragmented packets, and ignore the path MTU that the kernel has cached."""
+    sock.setsockopt(*_MTU_DISCOVER[version], _PMTUDISC_PROBE)
+
+
+def count_drops(sock: socket.socket) -> int:
+    """Return the number of incoming datagrams that the kernel has dropped on a socket."""
+    return int(struct.unpack("=9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8])
 
 
 def change_membership(

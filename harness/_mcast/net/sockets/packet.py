@@ -66,11 +66,6 @@ class ReceiveTimestamps:
     def __init__(self) -> None:
         self._offset_ns = time.monotonic_ns() - time.time_ns()
 
-    @staticmethod
-    def enable(sock: socket.socket) -> None:
-        """Enable receive timestamps on a socket."""
-        sock.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
-
     def at_s(self, ancillary: Iterable[tuple[int, int, bytes]]) -> float:
         """Return the receive timestamp from recvmsg's ancillary data.
 
@@ -99,6 +94,36 @@ class Frame:
     """The kernel's offload header, if it was requested. It describes merged segments and open checksums."""
 
 
+def open_packet_socket(
+    interface: str | None,
+    program: Iterable[Instruction] | None = None,
+    options: Iterable[int] = (),
+    *,
+    timestamps: bool = True,
+) -> socket.socket:
+    """Open a non-blocking packet socket on one interface, or on all interfaces if ``interface`` is None.
+
+    ``program`` is a BPF filter, and ``options`` lists the SOL_PACKET options to enable. A socket for one
+    interface is created with protocol 0, so that it receives nothing until it is set up and bound.
+    """
+    protocol = socket.htons(ETH_P_ALL) if interface is None else 0
+    sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
+    try:
+        if timestamps:
+            sock.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
+        for option in options:
+            sock.setsockopt(SOL_PACKET, option, 1)
+        if program is not None:
+            attach(sock, program)
+        grow_buffer(sock)
+        if interface is not None:
+            sock.bind((interface, ETH_P_ALL))
+    except OSError:
+        sock.close()
+        raise
+    return sock
+
+
 def stripped_tag(ancillary: Iterable[tuple[int, int, bytes]]) -> bytes:
     """Return the VLAN tag that the kernel removed from a frame, or b"" if none. Requires PACKET_AUXDATA."""
     for level, kind, value in ancillary:
@@ -117,16 +142,7 @@ class Tap:
     def __init__(
         self, port: str | None = None, program: Iterable[Instruction] | None = None, *, outgoing: bool = False
     ) -> None:
-        protocol = socket.htons(ETH_P_ALL) if port is None else 0  # all ports now, or one port below
-        self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
-        ReceiveTimestamps.enable(self.socket)
-        if not outgoing:
-            self.socket.setsockopt(SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
-        if program is not None:
-            attach(self.socket, program)
-        grow_buffer(self.socket)
-        if port is not None:
-            self.socket.bind((port, ETH_P_ALL))
+        self.socket = open_packet_socket(port, program, () if outgoing else (PACKET_IGNORE_OUTGOING,))
         self._stamps = ReceiveTimestamps()
 
     def report_tags(self) -> None:

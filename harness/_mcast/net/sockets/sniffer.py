@@ -11,25 +11,21 @@ Requires CAP_NET_RAW. Kernel errors are raised as OSError.
 from __future__ import annotations
 
 import socket
-import struct
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ..wire import ethernet
-from .bpf import CONTROL_AND_TAGGED, DATA_TO_GROUPS, MAX_FRAME, Instruction, attach
+from .bpf import CONTROL_AND_TAGGED, DATA_TO_GROUPS, MAX_FRAME, Instruction
 from .packet import (
-    ETH_P_ALL,
+    PACKET_AUXDATA,
     PACKET_MR_ALLMULTI,
-    SOL_PACKET,
     ReceiveTimestamps,
-    grow_buffer,
     newly_dropped,
+    open_packet_socket,
     set_receive_mode,
+    stripped_tag,
 )
 
-_AUXDATA = 8
-_AUX = struct.Struct("=IIIHHHH")
-_TAG_IS_VALID, _TAG_TYPE_IS_VALID = 1 << 4, 1 << 6  # linux/if_packet.h: TP_STATUS_VLAN_VALID, _TPID_VALID
+_TAG_OFFSET = 12
 _ANCILLARY_BYTES = 256
 _READ_BATCH = 256
 """The maximum number of frames read from a socket per wakeup.
@@ -99,18 +95,9 @@ class Sniffer:
 
 
 def _open(interface: str, program: Iterable[Instruction], all_groups: bool) -> socket.socket:
-    """Open a packet socket on an interface and attach a BPF filter.
-
-    The socket is created with protocol 0, so that it receives nothing until the filter is attached and the
-    socket is bound.
-    """
-    sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC, 0)
+    """Open a packet socket on an interface and attach a BPF filter."""
+    sock = open_packet_socket(interface, program, (PACKET_AUXDATA,))
     try:
-        ReceiveTimestamps.enable(sock)
-        sock.setsockopt(SOL_PACKET, _AUXDATA, 1)
-        attach(sock, program)
-        grow_buffer(sock)
-        sock.bind((interface, ETH_P_ALL))
         if all_groups:
             set_receive_mode(sock, interface, PACKET_MR_ALLMULTI)
     except OSError:
@@ -121,10 +108,5 @@ def _open(interface: str, program: Iterable[Instruction], all_groups: bool) -> s
 
 def _with_tag(frame: bytes, ancillary: Iterable[tuple[int, int, bytes]]) -> bytes:
     """Reinsert the VLAN tag that the kernel stripped and reported in the ancillary data."""
-    for level, kind, value in ancillary:
-        if level == SOL_PACKET and kind == _AUXDATA and len(value) >= _AUX.size:
-            status, _, _, _, _, control, ethertype = _AUX.unpack_from(value)
-            if status & _TAG_IS_VALID:
-                known = ethertype if status & _TAG_TYPE_IS_VALID else ethernet.VLAN_ETHERTYPES[0]
-                return ethernet.tagged(frame, control, known)
-    return frame
+    tag = stripped_tag(ancillary)
+    return frame[:_TAG_OFFSET] + tag + frame[_TAG_OFFSET:] if tag else frame

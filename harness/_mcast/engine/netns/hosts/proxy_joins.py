@@ -8,7 +8,7 @@ import socket
 from contextlib import suppress
 
 from _mcast.net.protocols.effects import FilterMode, TableChange
-from _mcast.net.sockets.groups import InterfaceSelector, change_membership
+from _mcast.net.sockets.groups import FAMILIES, InterfaceSelector, change_membership
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PlanHost
 from ..linux.sockets import index_of
@@ -55,8 +55,7 @@ class ProxyJoins:
 
     def _open(self, join: _Join) -> None:
         group, source = join
-        family = socket.AF_INET if group.version == 4 else socket.AF_INET6
-        sock = self._sockets[join] = socket.socket(family, socket.SOCK_DGRAM)
+        sock = self._sockets[join] = socket.socket(FAMILIES[group.version], socket.SOCK_DGRAM)
         with suppress(OSError):  # The router's own commands may have removed the interface.
             interface = InterfaceSelector(index=index_of(self._upstream))
             change_membership(sock, group, interface, joined=True, source=source)

@@ -10,16 +10,14 @@ from contextlib import suppress
 from functools import partial
 from itertools import islice
 
-from _mcast.net.sockets.bpf import DATA_TO_GROUPS, MAX_FRAME, attach, without_truncation
+from _mcast.net.sockets.bpf import DATA_TO_GROUPS, MAX_FRAME, without_truncation
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import (
-    ETH_P_ALL,
     PACKET_IGNORE_OUTGOING,
     PACKET_VNET_HDR,
-    SOL_PACKET,
     VNET_HEADER,
-    grow_buffer,
     newly_dropped,
+    open_packet_socket,
 )
 from _mcast.net.wire.malformed import Malformed
 from _mcast.net.wire.routed import destination_and_hops, forwarded, source_of
@@ -81,13 +79,8 @@ class UserspaceRouter:
 
 
 def _open(device: str) -> socket.socket:
-    sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
-    for option in (PACKET_VNET_HDR, PACKET_IGNORE_OUTGOING):
-        sock.setsockopt(SOL_PACKET, option, 1)
-    attach(sock, without_truncation(DATA_TO_GROUPS))
-    grow_buffer(sock)
-    sock.bind((device, ETH_P_ALL))
-    return sock
+    options = (PACKET_VNET_HDR, PACKET_IGNORE_OUTGOING)
+    return open_packet_socket(device, without_truncation(DATA_TO_GROUPS), options, timestamps=False)
 
 
 def _received(sock: socket.socket) -> Iterable[bytes]:

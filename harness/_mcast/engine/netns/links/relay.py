@@ -24,15 +24,13 @@ from _mcast.net.sockets.bpf import MAX_FRAME
 from _mcast.net.sockets.loop import Alarm, Loop
 from _mcast.net.sockets.packet import (
     ANCILLARY_BYTES,
-    ETH_P_ALL,
     PACKET_AUXDATA,
     PACKET_IGNORE_OUTGOING,
     PACKET_VNET_HDR,
-    SOL_PACKET,
     VNET_HEADER,
     ReceiveTimestamps,
-    grow_buffer,
     newly_dropped,
+    open_packet_socket,
     stripped_tag,
 )
 from _mcast.plan.types.impairment import Impairment
@@ -176,13 +174,9 @@ class Relay:
         return [direction.sock for direction in self._directions.values() if direction.sock is not None]
 
     def _listen(self, direction: _Direction) -> None:
+        options = (PACKET_AUXDATA, PACKET_VNET_HDR, _PACKET_QDISC_BYPASS, PACKET_IGNORE_OUTGOING)
         with inside(self._namespace):
-            sock = direction.sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
-        for option in (PACKET_AUXDATA, PACKET_VNET_HDR, _PACKET_QDISC_BYPASS, PACKET_IGNORE_OUTGOING):
-            sock.setsockopt(SOL_PACKET, option, 1)
-        ReceiveTimestamps.enable(sock)
-        grow_buffer(sock)
-        sock.bind((direction.source, ETH_P_ALL))
+            sock = direction.sock = open_packet_socket(direction.source, options=options)
         self._loop.watch(sock.fileno(), lambda: self._read(sock, direction))
 
     def _read(self, sock: socket.socket, direction: _Direction) -> None:

@@ -20,6 +20,7 @@ from pyroute2.netlink.rtnl.ifinfmsg import ifinfmsg
 from pyroute2.netlink.rtnl.ndmsg import NUD_PERMANENT, ndmsg
 from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
+from _mcast.net.sockets.groups import FAMILIES
 from _mcast.net.wire.membership import Address
 from _mcast.plan.topology.static_routes import StaticRoute
 from .interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
@@ -424,7 +425,7 @@ def neighbour(index: int, ip: Address, mac: str) -> bytes:
     existing entry.
     """
     message = ndmsg()
-    message["family"] = socket.AF_INET if ip.version == 4 else socket.AF_INET6
+    message["family"] = FAMILIES[ip.version]
     message["ifindex"] = index
     message["state"] = NUD_PERMANENT
     message["attrs"] = [("NDA_DST", str(ip)), ("NDA_LLADDR", mac)]
@@ -461,7 +462,7 @@ def _route(
     gone: bool = False,
 ) -> bytes:
     message = rtmsg()
-    message["family"] = socket.AF_INET if to.version == 4 else socket.AF_INET6
+    message["family"] = FAMILIES[to.version]
     message["dst_len"] = to.prefixlen
     message["table"] = _RT_TABLE_MAIN
     message["proto"] = _RTPROT_STATIC

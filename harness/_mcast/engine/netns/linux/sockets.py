@@ -11,7 +11,7 @@ from pathlib import Path
 from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from _mcast.net.sockets import groups
 from _mcast.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
-from _mcast.net.sockets.groups import InterfaceSelector, sockaddr
+from _mcast.net.sockets.groups import FAMILIES, InterfaceSelector, sockaddr
 from _mcast.net.sockets.memberships import read_table
 from _mcast.net.sockets.packet import grow_buffer
 from _mcast.net.wire import ethernet, ipv6
@@ -28,7 +28,6 @@ Low indexes are avoided because kernel modules may add devices (sit0, tunl0, ...
 those devices are numbered from 2.
 """
 
-_FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _DISCARD_PORT = 9
 _FREEBIND = {4: (socket.IPPROTO_IP, 15), 6: (socket.IPPROTO_IPV6, 78)}
 """The level and number of IP_FREEBIND and IPV6_FREEBIND."""
@@ -51,7 +50,7 @@ def open_sender(
     Other sockets may share the source ``port``. If ``port`` is 0, the kernel selects a port.
     Without a ``source``, the kernel selects the source address.
     """
-    sock = socket.socket(_FAMILIES[version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+    sock = socket.socket(FAMILIES[version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
     if port:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     if source is not None:
@@ -67,7 +66,7 @@ def open_raw_sender(version: int, index: int, *, loops_back: bool = True) -> soc
 
     For IPv6, the zone of the destination address selects the interface.
     """
-    sock = socket.socket(_FAMILIES[version], socket.SOCK_RAW, socket.IPPROTO_RAW)
+    sock = socket.socket(FAMILIES[version], socket.SOCK_RAW, socket.IPPROTO_RAW)
     if version == 4:
         groups.send_groups_via(sock, version, InterfaceSelector(index=index), loop=loops_back)
     else:
@@ -81,7 +80,7 @@ def open_receiver(address: Address, port: int, index: int) -> socket.socket:
     If the address is a group address or 0.0.0.0, other sockets may bind the same address and port. corosync
     allows this too, so that mcfirst can run alongside it.
     """
-    sock = socket.socket(_FAMILIES[address.version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+    sock = socket.socket(FAMILIES[address.version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
     grow_buffer(sock)
     if address.is_multicast or address.is_unspecified:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -121,7 +120,7 @@ def open_portless_receiver(address: Address, protocol: int, index: int) -> socke
 
 
 def _open_portless(version: int, protocol: int) -> socket.socket:
-    sock = socket.socket(_FAMILIES[version], socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
+    sock = socket.socket(FAMILIES[version], socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
     groups.receive_only_joined(sock, version)
     return sock
 

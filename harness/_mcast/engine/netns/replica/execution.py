@@ -10,6 +10,7 @@ from functools import partial
 from ipaddress import ip_address
 
 from _mcast.config.linux_commands import HANDLE, LinuxCommand, command
+from _mcast.net.sockets.groups import FAMILIES
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from ..hosts.commands import run_commands
@@ -105,11 +106,10 @@ def _routes(trial: Trial, namespaces: Mapping[str, int]) -> dict[tuple[str, Addr
     routes = {}
     for host in trial.hosts:
         for address in host.lookups:
-            family = socket.AF_INET if address.version == 4 else socket.AF_INET6
             with (
                 suppress(OSError),
                 inside(namespaces[host.name]),
-                socket.socket(family, socket.SOCK_DGRAM) as sock,
+                socket.socket(FAMILIES[address.version], socket.SOCK_DGRAM) as sock,
             ):
                 sock.connect((str(address), _DISCARD_PORT))
                 source = ip_address(sock.getsockname()[0].partition("%")[0])

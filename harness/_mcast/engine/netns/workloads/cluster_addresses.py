@@ -9,7 +9,7 @@ from _mcast.analysis.observations.model import ClusterAddress
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.host_programs import address_of
 from _mcast.net.protocols.totem.program import DOWNCHECK_S
-from _mcast.net.sockets.groups import sockaddr
+from _mcast.net.sockets.groups import FAMILIES, sockaddr
 from _mcast.net.sockets.interfaces import interfaces
 from _mcast.net.sockets.local_addresses import own_addresses
 from _mcast.net.sockets.loop import Loop
@@ -89,9 +89,7 @@ class AddressWatch:
             return "missing", next((str(own.address) for own in near), "")
         if not any(interface.up for interface in interfaces() if interface.index in indexes):
             return "down", ""
-        with socket.socket(
-            socket.AF_INET if address.version == 4 else socket.AF_INET6, socket.SOCK_DGRAM
-        ) as sock:
+        with socket.socket(FAMILIES[address.version], socket.SOCK_DGRAM) as sock:
             try:
                 sock.bind(sockaddr(address, self._ports[address] if is_starting else 0, min(indexes)))
             except OSError as error:

@@ -7,16 +7,23 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from ipaddress import IPv4Address, IPv6Address, ip_address
+from ipaddress import ip_address
 from itertools import count, groupby
 
+from _mcast.net.sockets.groups import (
+    FAMILIES,
+    InterfaceSelector,
+    change_membership,
+    forbid_fragmentation,
+    send_groups_via,
+)
 from _mcast.net.sockets.loop import Loop
+from _mcast.net.wire.membership import Address
 from ..linux.interfaces import find_address
 from ..linux.namespaces import switching_namespaces
 from .paths import Path
 
-_Address = IPv4Address | IPv6Address
-_Key = tuple[str, _Address, int, int]
+_Key = tuple[str, Address, int, int]
 """The host, address, protocol and port of a socket."""
 _INTERVAL_S = 0.1
 _NEEDED = 5
@@ -29,9 +36,6 @@ _PAYLOAD = struct.Struct("!4sIII")
 """A marker, the number of the ``Probes``, the index of the path and the number of the round."""
 _MARKER, _ECHO_MARKER = b"mcst", b"echo"
 _MAX_PACKET = 65535
-_MTU_DISCOVER = {4: (socket.IPPROTO_IP, 10), 6: (socket.IPPROTO_IPV6, 23)}
-_PMTUDISC_PROBE = 3
-"""The mode that forbids fragmentation, and ignores a cached path MTU that may be obsolete (ip(7))."""
 _numbers = count()
 
 
@@ -57,7 +61,7 @@ class Probes:
         self._senders: dict[int, socket.socket] = {}
         """The sending socket of each path that could be opened."""
         self._accepted: list[socket.socket] = []
-        self._interfaces: dict[tuple[str, _Address], int] = {}
+        self._interfaces: dict[tuple[str, Address], int] = {}
         self._awaited: dict[int, int] = {}
         """The number of bytes that have yet to return on each TCP connection that has sent its payload."""
         self._arrived: Counter[tuple[int, int]] = Counter()
@@ -141,7 +145,7 @@ class Probes:
     def _open_receiver(self, path: Path) -> None:
         if path.protocol == socket.IPPROTO_TCP:
             # The kernel completes a connection without a call to accept. Probes that overlap share the port.
-            address, family = (str(path.destination), path.port), _family(path.destination)
+            address, family = (str(path.destination), path.port), FAMILIES[path.destination.version]
             listener = socket.create_server(address, family=family, reuse_port=True)
             listener.setblocking(False)
             self._sockets[_receiver_key(path)] = listener
@@ -151,9 +155,10 @@ class Probes:
             raise OSError(errno.EADDRNOTAVAIL, "the receiver lacks its address")
         receiver = self._socket(_receiver_key(path), interface)
         if path.is_echoed:
-            receiver.setsockopt(*_MTU_DISCOVER[path.destination.version], _PMTUDISC_PROBE)
+            forbid_fragmentation(receiver, path.destination.version)
         if path.destination.is_multicast:
-            _join(receiver, path.destination, path.receiver_address, interface)
+            via = _selector(path.receiver_address, interface)
+            change_membership(receiver, path.destination, via, joined=True)
 
     def _open_senders(self, indices: Iterable[int]) -> None:
         for index in self._visit(indices, lambda index: self._paths[index].sender):
@@ -167,7 +172,8 @@ class Probes:
         if path.tos and path.source.version == 4:
             sender.setsockopt(socket.IPPROTO_IP, socket.IP_TOS, path.tos)
         if path.destination.is_multicast:
-            _set_multicast_options(sender, path, interface)
+            via = _selector(path.source, interface)
+            send_groups_via(sender, path.source.version, via, hops=path.ttl, loop=True)
         return sender
 
     def _reopen_failed(self, indices: Iterable[int]) -> None:
@@ -182,7 +188,7 @@ class Probes:
         if failed:
             self._open_senders(failed)
 
-    def _interface(self, host: str, address: _Address) -> int:
+    def _interface(self, host: str, address: Address) -> int:
         if (host, address) not in self._interfaces:
             self._interfaces[host, address] = find_address(address)[0]
         return self._interfaces[host, address]
@@ -192,7 +198,7 @@ class Probes:
         host, address, protocol, port = key
         if key not in self._sockets:
             kind = socket.SOCK_DGRAM if protocol == socket.IPPROTO_UDP else socket.SOCK_RAW
-            sock = socket.socket(_family(address), kind | socket.SOCK_NONBLOCK, protocol)
+            sock = socket.socket(FAMILIES[address.version], kind | socket.SOCK_NONBLOCK, protocol)
             try:
                 sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
                 sock.bind(
@@ -277,12 +283,8 @@ def _receiver_key(path: Path) -> _Key:
     return path.receiver, path.destination, path.protocol, path.port
 
 
-def _receiver_of(path: Path) -> tuple[_Key, _Address]:
+def _receiver_of(path: Path) -> tuple[_Key, Address]:
     return _receiver_key(path), path.receiver_address
-
-
-def _family(address: _Address) -> socket.AddressFamily:
-    return socket.AF_INET if address.version == 4 else socket.AF_INET6
 
 
 def _is_connected(path: Path) -> bool:
@@ -292,10 +294,10 @@ def _is_connected(path: Path) -> bool:
 def _connect(path: Path) -> socket.socket:
     """Start a connection from a new socket. Raises OSError, for example if there is no route."""
     kind = socket.SOCK_STREAM if path.protocol == socket.IPPROTO_TCP else socket.SOCK_DGRAM
-    client = socket.socket(_family(path.destination), kind | socket.SOCK_NONBLOCK, path.protocol)
+    client = socket.socket(FAMILIES[path.destination.version], kind | socket.SOCK_NONBLOCK, path.protocol)
     try:
         if kind is socket.SOCK_DGRAM:
-            client.setsockopt(*_MTU_DISCOVER[path.destination.version], _PMTUDISC_PROBE)
+            forbid_fragmentation(client, path.destination.version)
         with suppress(BlockingIOError):
             client.connect((str(path.destination), path.port))
     except OSError:
@@ -311,19 +313,6 @@ def _send_segments(connection: socket.socket, data: bytes) -> None:
         connection.send(data[start : start + size], socket.MSG_DONTWAIT | socket.MSG_EOR)
 
 
-def _join(sock: socket.socket, group: _Address, local: _Address, interface: int) -> None:
-    if group.version == 4:
-        sock.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, group.packed + local.packed)
-    else:
-        sock.setsockopt(
-            socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, group.packed + struct.pack("I", interface)
-        )
-
-
-def _set_multicast_options(sock: socket.socket, path: Path, interface: int) -> None:
-    if path.source.version == 4:
-        sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, path.source.packed)
-        sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_TTL, path.ttl)
-    else:
-        sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_IF, interface)
-        sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, path.ttl)
+def _selector(address: Address, interface: int) -> InterfaceSelector:
+    """Select a multicast interface as applications do: by address for IPv4, and by index for IPv6."""
+    return InterfaceSelector(address=address) if address.version == 4 else InterfaceSelector(index=interface)

@@ -19,7 +19,7 @@ from _mcast.engine.common.corosync_log import reject_request
 from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
 from _mcast.engine.common.probe_programs import KINDS, programs_of
 from _mcast.engine.common.probe_records import HostToolRecorder, ToolRecords
-from _mcast.net.sockets.groups import InterfaceSelector, change_membership
+from _mcast.net.sockets.groups import FAMILIES, InterfaceSelector, change_membership
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from _mcast.plan.neighbours import may_change_addresses
@@ -394,10 +394,9 @@ class _EarlyJoins:
     def _join(self, start_s: float) -> None:
         sockets = self._sockets[start_s] = ExitStack()
         for host, group in self._wanted[start_s]:
-            family = socket.AF_INET if group.version == 4 else socket.AF_INET6
             # If this fails, the node's own join fails too, and the node reports the error.
             with self._devices.enter_host(host), suppress(OSError):
-                sock = sockets.enter_context(socket.socket(family, socket.SOCK_DGRAM))
+                sock = sockets.enter_context(socket.socket(FAMILIES[group.version], socket.SOCK_DGRAM))
                 via = InterfaceSelector(index=self._devices.interface_index(host))
                 change_membership(sock, group, via, joined=True)
 

@@ -12,7 +12,6 @@ host uses the new interface.
 
 import errno
 import socket
-import struct
 from collections.abc import Callable, Container, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
@@ -24,7 +23,7 @@ from _mcast.analysis.observations.membership import INTERFACE_CHANGED
 from _mcast.analysis.observations.model import HostDisturbance, Membership, Sent
 from _mcast.engine.common.arrivals import ArrivalBuffer
 from _mcast.engine.common.base import Emit
-from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.groups import InterfaceSelector, count_drops
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import newly_dropped
 from _mcast.net.wire import probe
@@ -51,7 +50,6 @@ from ..recording.clock import Clock, to_microseconds
 from .batch_receive import BatchReader
 from .stream_senders import NO_ADDRESS, StreamSenders
 
-_SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8
 _SMALL_SENDS_BETWEEN_READS, _SMALL_BYTES = 32, 1500
 """The maximum number and size, in bytes, of the small datagrams that are sent between two reads of the
@@ -542,7 +540,7 @@ class TrafficSockets:
         A socket drops datagrams if the lab does not read them in time.
         """
         for (host, *_), sock in self._receivers.items():
-            drops = struct.unpack_from("9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8]
+            drops = count_drops(sock)
             if drops and sock.type == socket.SOCK_DGRAM:
                 with self._enter(host):
                     drops = min(drops, overflows())  # the socket also counts invalid checksums
