@@ -11,20 +11,7 @@ from _mcast.net.protocols.dialect import Dialect
 from ..linux.error_hints import EGRESS_HOOK
 from ..linux.matches import IGMP, MLD
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from ..linux.nft import (
-    DROP,
-    NFPROTO_NETDEV,
-    Cmp,
-    Hook,
-    Meta,
-    Rule,
-    compare,
-    meta,
-    new_chain,
-    new_rule,
-    new_table,
-    verdict,
-)
+from ..linux.nft import DROP, Cmp, Meta, Rule, compare, egress_table, meta, verdict
 
 OWN_MARK = 0x4D43
 """The SO_MARK value of the harness's packet sockets, which distinguishes their frames from frames that the
@@ -43,24 +30,9 @@ def mute_kernel(device: str, dialects: Iterable[Dialect]) -> None:
     link's packet loss rules, which also apply to marked frames.
     """
     unmarked = (meta(Meta.NFT_META_MARK), compare(struct.pack("=I", OWN_MARK), Cmp.NFT_CMP_NEQ))
-    _drop(
-        f"mute-{device}",
-        device,
-        [(*unmarked, *condition) for spoken in dialects for condition in _PROTOCOL_MATCHES[spoken]],
-    )
-
-
-def _drop(table: str, device: str, conditions: Iterable[Rule]) -> None:
+    rules = []
+    for dialect in dialects:
+        rules += [(*unmarked, *condition, verdict(DROP)) for condition in _PROTOCOL_MATCHES[dialect]]
     with NetlinkSocket(NETLINK_NETFILTER) as socket:
-        socket.transaction(
-            (
-                new_table(NFPROTO_NETDEV, table),
-                new_chain(NFPROTO_NETDEV, table, "egress", Hook.NETDEV_EGRESS, 0, device),
-                *(
-                    new_rule(NFPROTO_NETDEV, table, "egress", (*condition, verdict(DROP)))
-                    for condition in conditions
-                ),
-            ),
-            f"block the kernel's membership reports on {device}",
-            needs=EGRESS_HOOK,
-        )
+        purpose = f"block the kernel's membership reports on {device}"
+        socket.transaction(egress_table(f"mute-{device}", device, rules), purpose, needs=EGRESS_HOOK)

@@ -201,10 +201,8 @@ class ImpairedLinks:
         sets_mtu = any("mtu" in command.argv for command in host.commands)
         is_needed = mtu < host.mtu or sets_mtu or installed is not None
         if is_needed and mtu != installed and self._hides_from_hosts:
-            namespace = self._fabric.host_fd(host.name)
-            drop_oversized(
-                namespace, host.interface, mtu, owner=self._filters.socket(namespace), logged=self._logs_drops
-            )
+            owner = self._filters.socket(self._fabric.host_fd(host.name))
+            drop_oversized(host.interface, mtu, owner=owner, logged=self._logs_drops)
             self._size_limits[host.name] = mtu
 
     def _drop_tags(self, host: PlanHost, port: Port) -> None:

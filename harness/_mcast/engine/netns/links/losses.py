@@ -15,7 +15,6 @@ Incoming frames are not affected. Delayed frames are handled by ``Relay``.
 import socket
 import struct
 from collections.abc import Iterable
-from contextlib import nullcontext
 
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from ..linux.drop_log import LOG_DROP
@@ -29,12 +28,12 @@ from ..linux.nft import (
     Base,
     Cmp,
     Expression,
-    Hook,
     Meta,
     Rule,
     compare,
     del_table,
     destroy_table,
+    egress_table,
     mask,
     meta,
     new_chain,
@@ -100,39 +99,32 @@ def can_log_drops(namespace: int) -> bool:
 
 def _try_rule(namespace: int, rule: Rule, purpose: str) -> None:
     table = "rule-test"
-    _commit(
-        namespace,
-        (
-            new_table(NFPROTO_NETDEV, table),
-            new_chain(NFPROTO_NETDEV, table, _CHAIN),
-            new_rule(NFPROTO_NETDEV, table, _CHAIN, rule),
-            del_table(NFPROTO_NETDEV, table),
-        ),
-        purpose,
+    messages = (
+        new_table(NFPROTO_NETDEV, table),
+        new_chain(NFPROTO_NETDEV, table, _CHAIN),
+        new_rule(NFPROTO_NETDEV, table, _CHAIN, rule),
+        del_table(NFPROTO_NETDEV, table),
     )
+    with inside(namespace), NetlinkSocket(NETLINK_NETFILTER) as netlink:
+        netlink.transaction(messages, purpose, needs=FORWARDING)
 
 
-def drop_oversized(
-    namespace: int, device: str, far_mtu: int, *, owner: NetlinkSocket | None = None, logged: bool = False
-) -> None:
+def drop_oversized(device: str, far_mtu: int, *, owner: NetlinkSocket, logged: bool = False) -> None:
     """Silently drop the outgoing UDP packets that exceed the MTU at the far end of an interface's link.
 
     The veth driver would drop these packets too, but it reports the drop to the sender. Like the driver, the
     rule leaves room for a VLAN tag. TCP is exempt because its packets are segmented after this hook.
-    If ``owner`` is given, only that socket can remove the rule.
+    Only ``owner`` can remove the rule.
     """
     table = f"oversized-{device}"
     dropped, _ = drop_action(unnoticed=True, logged=logged)
-    limit = far_mtu + _ETHERNET_HEADER + _VLAN_TAG
-    size = (meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_GT))
+    size = _longer_than(far_mtu + _ETHERNET_HEADER + _VLAN_TAG)
     udp = (meta(Meta.NFT_META_L4PROTO), compare(bytes((socket.IPPROTO_UDP,))))
     messages = (
         *destroy_table(NFPROTO_NETDEV, table),
-        new_table(NFPROTO_NETDEV, table, owned=owner is not None),
-        new_chain(NFPROTO_NETDEV, table, _CHAIN, Hook.NETDEV_EGRESS, 0, device),
-        new_rule(NFPROTO_NETDEV, table, _CHAIN, (*size, *udp, *dropped)),
+        *egress_table(table, device, [(*size, *udp, *dropped)], owned=True),
     )
-    _commit(namespace, messages, f"drop oversized packets on {device}", owner)
+    owner.transaction(messages, f"drop oversized packets on {device}", needs=FORWARDING)
 
 
 def drop_tagged(device: str, *, unnoticed: bool, owner: NetlinkSocket) -> None:
@@ -141,18 +133,9 @@ def drop_tagged(device: str, *, unnoticed: bool, owner: NetlinkSocket) -> None:
     dropped, needs = drop_action(unnoticed=unnoticed)
     messages = [
         *destroy_table(NFPROTO_NETDEV, table),
-        new_table(NFPROTO_NETDEV, table, owned=True),
-        new_chain(NFPROTO_NETDEV, table, _CHAIN, Hook.NETDEV_EGRESS, 0, device),
-        new_rule(NFPROTO_NETDEV, table, _CHAIN, (*_TAGGED, *dropped)),
+        *egress_table(table, device, [(*_TAGGED, *dropped)], owned=True),
     ]
     owner.transaction(messages, f"drop tagged frames on {device}", needs=needs)
-
-
-def _commit(
-    namespace: int, messages: tuple[bytes, ...], purpose: str, owner: NetlinkSocket | None = None
-) -> None:
-    with inside(namespace), nullcontext(owner) if owner else NetlinkSocket(NETLINK_NETFILTER) as netlink:
-        netlink.transaction(messages, purpose, needs=FORWARDING)
 
 
 def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...]:
@@ -165,13 +148,16 @@ def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...
         return ()
     size: Rule = ()
     if impairment.larger_than is not None:
-        least = impairment.larger_than + _ETHERNET_HEADER
-        size = (meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(least, Cmp.NFT_CMP_GT))
+        size = _longer_than(impairment.larger_than + _ETHERNET_HEADER)
     chance: Rule = ()
     if impairment.loss < 1:
         limit = round(impairment.loss * _A_MILLION)
         chance = (random_below(_A_MILLION), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_LT))
     return tuple((*kind, *size, *chance, *lost) for kind in _KINDS[impairment.kind])
+
+
+def _longer_than(length: int) -> Rule:
+    return meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(length, Cmp.NFT_CMP_GT)
 
 
 def _compare_number(number: int, op: Cmp) -> Expression:
@@ -201,11 +187,7 @@ class Losses:
         rules = [rule for impairment in impairments for rule in loss_rules(impairment, self._lost)]
         messages = [*destroy_table(NFPROTO_NETDEV, self._table)] if self._is_there else []
         if rules:
-            messages += [
-                new_table(NFPROTO_NETDEV, self._table, owned=True),
-                new_chain(NFPROTO_NETDEV, self._table, _CHAIN, Hook.NETDEV_EGRESS, 0, self._device),
-                *(new_rule(NFPROTO_NETDEV, self._table, _CHAIN, rule) for rule in rules),
-            ]
+            messages += egress_table(self._table, self._device, rules, owned=True)
         if messages:
             self._socket.transaction(
                 messages, f"set the packet loss rules on {self._device}", needs=self._needs

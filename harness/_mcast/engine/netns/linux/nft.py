@@ -322,6 +322,15 @@ def new_rule(family: int, table: str, chain: str, rule: Rule) -> bytes:
     return message(_Message.NEW_RULE, family, body, NLM_F_CREATE | NLM_F_APPEND)
 
 
+def egress_table(name: str, device: str, rules: Iterable[Rule], *, owned: bool = False) -> list[bytes]:
+    """Return the messages that create a table with rules for the frames that an interface sends."""
+    return [
+        new_table(NFPROTO_NETDEV, name, owned=owned),
+        new_chain(NFPROTO_NETDEV, name, "egress", Hook.NETDEV_EGRESS, 0, device),
+        *(new_rule(NFPROTO_NETDEV, name, "egress", rule) for rule in rules),
+    ]
+
+
 def get_rules(table: str) -> bytes:
     """Return the message that dumps the rules of the tables with a given name in all families."""
     return message(_Message.GET_RULE, 0, attributes(table), NLM_F_DUMP)
