@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
 from _mcast.net.sockets.system_calls import current_processor
+from ..common.process_status import list_processes
 
 _CLAIM = "\0mcast-processor-"
 
@@ -29,7 +30,7 @@ def pinned_to_one_cpu(group: int, *, beside_caller: bool = False) -> Iterator[No
         allowed.append(allowed.pop(0))
     with socket.socket(socket.AF_UNIX) as claim:
         chosen = next((number for number in allowed if _claims(claim, number)), allowed[0])
-        for process in map(int, filter(str.isdigit, os.listdir("/proc"))):  # noqa: PTH208  only names needed
+        for process in list_processes():
             with suppress(OSError):  # the process has exited
                 if os.getpgid(process) == group:
                     os.sched_setaffinity(process, {chosen})

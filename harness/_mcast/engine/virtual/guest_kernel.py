@@ -22,6 +22,7 @@ from pathlib import Path
 
 from _mcast.errors import LabError
 from _mcast.net.sockets.termination_signals import signals_blocked
+from ..common.process_status import read_status
 from ..kernels.polling_patches import HOST_NAME_SIZE, PROCESS_NAME_SIZE, RUNNING_VARIABLE
 from . import boot, memory
 from .cpu_affinity import pinned_to_one_cpu
@@ -214,16 +215,7 @@ class GuestKernel:
 
     def is_alive(self) -> bool:
         """Return whether the kernel is running. This also works in a fork of the process that started it."""
-        try:
-            state = (
-                Path(f"/proc/{self._process.pid}/stat")
-                .read_text(encoding="ascii")
-                .rpartition(")")[2]
-                .split()[0]
-            )
-        except OSError:
-            return False
-        return state not in "ZX"
+        return read_status(self._process.pid).state not in {"", "Z", "X"}
 
     def _signal(self, number: signal.Signals) -> None:
         with suppress(ProcessLookupError):

@@ -13,6 +13,7 @@ from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 
+from ..common.process_status import GROUP_FIELD, SYSTEM_TICKS_FIELD, USER_TICKS_FIELD, read_fields
 from ..common.programs import PROGRAM_VARIABLE, STALL_VARIABLE, TimeStalledError
 from ..kernels.polling_patches import PROCESS_NAME_SIZE, RUNNING_VARIABLE
 
@@ -115,11 +116,9 @@ def _busiest_program(group: int, before: dict[int, int]) -> str:
 def _cpu_ticks(group: int) -> dict[int, int]:
     """Return the CPU time of each process in a process group (proc_pid_stat(5))."""
     found = {}
-    for process in filter(str.isdigit, os.listdir("/proc")):  # noqa: PTH208  only names needed
-        with suppress(OSError):  # the process has exited
-            values = Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2].split()
-            if int(values[2]) == group:
-                found[int(process)] = int(values[11]) + int(values[12])
+    for process, own_group, user, system in read_fields(GROUP_FIELD, USER_TICKS_FIELD, SYSTEM_TICKS_FIELD):
+        if own_group == group:
+            found[process] = user + system
     return found
 
 

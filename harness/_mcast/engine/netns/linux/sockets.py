@@ -197,7 +197,7 @@ def _read_rows(file: str, prefix: str) -> list[list[str]]:
 
 def frames_received(interfaces: Iterable[str]) -> int:
     """Return the number of frames that the given interfaces in the current namespace have received."""
-    lines = Path("/proc/thread-self/net/dev").read_text(encoding="ascii").splitlines()[2:]
+    lines = read_table("dev").splitlines()[2:]
     counts = {name.strip(): row.split() for name, _, row in (line.partition(":") for line in lines)}
     return sum(int(counts[name][1]) for name in interfaces)
 

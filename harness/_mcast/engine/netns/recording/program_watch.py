@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
-from _mcast.engine.common.process_status import read_status, read_times
+from _mcast.engine.common.process_status import list_processes, read_status, read_times
 
 _MIN_STALL_S = 0.1
 _SEARCH_PERIOD_S = 0.25
@@ -71,7 +71,7 @@ class ProgramWatch:
 
     def _search(self) -> None:
         """Add the lab's new processes, and forget those that have exited."""
-        listed = set(map(int, filter(str.isdigit, os.listdir("/proc"))))  # noqa: PTH208  only names needed
+        listed = set(list_processes())
         for number in self._processes.keys() - listed:
             del self._processes[number]
         if unknown := listed - self._classified - self._processes.keys():

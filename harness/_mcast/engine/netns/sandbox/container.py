@@ -23,12 +23,13 @@ from pathlib import Path
 from typing import Any
 
 from _mcast.engine.child_process import close_all_but
+from _mcast.engine.common.process_status import status_field
 from _mcast.engine.control import host_protection
 from _mcast.engine.control.image_process import ImageProcess
 from _mcast.engine.control.local_exec import CGROUP_MEMBERS, join_namespaces
 from _mcast.net.sockets import system_calls as kernel
 from . import channel, kernel_folders, spawning
-from .process_table import create_label, is_exiting, status_field
+from .process_table import create_label, is_exiting
 
 _PLACEHOLDER_NAME = b"mcast-init"
 _ARGUMENTS_START_FIELD, _ENVIRONMENT_END_FIELD = 48, 51

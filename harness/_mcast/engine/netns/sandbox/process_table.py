@@ -11,12 +11,18 @@ from collections.abc import Callable, Collection, Container, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
+from _mcast.engine.common.process_status import (
+    FLAGS_FIELD,
+    GROUP_FIELD,
+    PARENT_FIELD,
+    list_processes,
+    status_field,
+)
 from _mcast.net.sockets import system_calls as kernel
 
 Spared = Mapping[int, bool]
 """The programs that a signal omits, each mapped to whether it omits only the main process."""
 _SIGNALS_FOR_DESCENDANTS = frozenset({signal.SIGKILL, signal.SIGSTOP, signal.SIGCONT})
-_PARENT_FIELD, _GROUP_FIELD, _FLAGS_FIELD = 4, 5, 9
 _PF_EXITING = 0x4
 _PRUNE_INTERVAL = 64
 """The number of starts after which the table forgets the programs that have no processes."""
@@ -27,17 +33,12 @@ def is_visible() -> bool:
     return os.readlink("/proc/self") == "1"  # noqa: PTH115
 
 
-def status_field(status: bytes, number: int) -> int:
-    """Return a numeric field of /proc/PID/stat, by its number in proc_pid_stat(5)."""
-    return int(status.rpartition(b")")[2].split()[number - 3])
-
-
 def is_exiting(process: int) -> bool:
     """Return whether all threads of a process have begun to exit."""
     with suppress(OSError):
         for thread in Path(f"/proc/{process}/task").iterdir():
             with suppress(OSError):
-                if not status_field((thread / "stat").read_bytes(), _FLAGS_FIELD) & _PF_EXITING:
+                if not status_field((thread / "stat").read_bytes(), FLAGS_FIELD) & _PF_EXITING:
                     return False
     return True
 
@@ -153,7 +154,7 @@ def _list_relations() -> Iterator[tuple[int, int, int]]:
     for process in _list_processes():
         with suppress(OSError):  # the process has exited
             status = Path(f"/proc/{process}/stat").read_bytes()
-            yield process, status_field(status, _PARENT_FIELD), status_field(status, _GROUP_FIELD)
+            yield process, status_field(status, PARENT_FIELD), status_field(status, GROUP_FIELD)
 
 
 def _signal_each(find: Callable[[], set[int]], number: int) -> None:
@@ -174,7 +175,7 @@ def _signal_each(find: Callable[[], set[int]], number: int) -> None:
 
 
 def _list_processes() -> list[int]:
-    return sorted(set(map(int, filter(str.isdigit, os.listdir("/proc")))) - {1})  # noqa: PTH208
+    return sorted(set(list_processes()) - {1})
 
 
 def _is_member(process: int, namespaces: Mapping[str, int], members: Container[int]) -> bool:
@@ -183,6 +184,6 @@ def _is_member(process: int, namespaces: Mapping[str, int], members: Container[i
     try:
         if any((folder / "ns" / kind).stat().st_ino == inode for kind, inode in namespaces.items()):
             return True
-        return status_field((folder / "stat").read_bytes(), _PARENT_FIELD) in members
+        return status_field((folder / "stat").read_bytes(), PARENT_FIELD) in members
     except OSError:
         return False

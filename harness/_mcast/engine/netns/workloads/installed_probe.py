@@ -9,7 +9,6 @@ import json
 import signal
 from collections.abc import Callable, Mapping
 from functools import partial
-from pathlib import Path
 
 from _mcast.analysis.observations.model import Remark, ToolCrashed
 from _mcast.analysis.observations.program_log import format_status
@@ -21,6 +20,7 @@ from _mcast.engine.common.probe_programs import KINDS, installed_program
 from _mcast.engine.common.probe_records import HostToolRecorder
 from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
 from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.memberships import read_table
 from ..network.devices import Devices
 from ..recording.clock import Clock
 from .probe_output import ToolOutput
@@ -157,7 +157,7 @@ class InstalledProbe:
             return self.has_ended or any(
                 int(line.split()[1].rpartition(":")[2], 16) == self._port
                 for name in (self._protocol, f"{self._protocol}6")
-                for line in _sockets(name)
+                for line in read_table(name).splitlines()[1:]
             )
 
     def unbound(self) -> str:
@@ -212,12 +212,3 @@ class InstalledProbe:
         Such drops are part of the program's own behaviour and appear in its statistics.
         """
         return 0
-
-
-def _sockets(name: str) -> list[str]:
-    """Return the lines of the current namespace's socket table in /proc, without the header.
-
-    Return an empty list if the file is missing.
-    """
-    path = Path("/proc/thread-self/net") / name
-    return path.read_text(encoding="ascii").splitlines()[1:] if path.exists() else []

@@ -12,9 +12,9 @@ import termios
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
-from pathlib import Path
 from typing import NamedTuple
 
+from _mcast.engine.common.process_status import PARENT_FIELD, read_fields
 from _mcast.engine.node_programs import isolation
 from _mcast.errors import HostError
 from _mcast.net.sockets.loop import Loop
@@ -191,10 +191,8 @@ class ToolProcess:
 
 def _descendants(ancestor: int) -> list[int]:
     children: dict[int, list[int]] = {}
-    for path in Path("/proc").glob("[0-9]*/stat"):
-        with suppress(OSError):  # the process has exited
-            parent = int(path.read_bytes().rpartition(b")")[2].split()[1])
-            children.setdefault(parent, []).append(int(path.parent.name))
+    for process, parent in read_fields(PARENT_FIELD):
+        children.setdefault(parent, []).append(process)
     found = sorted(children.get(ancestor, ()))
     for process in found:
         found += sorted(children.get(process, ()))

@@ -11,6 +11,7 @@ from _mcast.analysis.observations.model import Remark
 from _mcast.engine.common.base import Emit
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.memberships import read_table
 from _mcast.plan.types.model import Plan
 from ..network.devices import Devices
 from ..recording.clock import Clock
@@ -18,7 +19,6 @@ from ..recording.clock import Clock
 _CHECK_EVERY_S = 1.0
 _IPROUTE2 = frozenset({"ip", "bridge", "tc"})
 """These commands open a routing socket, but are not daemons."""
-_OWN_NETWORK = Path("/proc/thread-self/net")
 
 
 class RouterDaemons:
@@ -96,7 +96,7 @@ class RouterDaemons:
 
     def _read_table(self, router: str, name: str) -> list[list[str]]:
         with self._devices.enter_host(router):
-            return [line.split() for line in (_OWN_NETWORK / name).read_text().splitlines()[1:]]
+            return [line.split() for line in read_table(name).splitlines()[1:]]
 
 
 def _find_owners(inodes: set[str]) -> Iterator[str]:
