@@ -21,7 +21,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import HostDisturbance, Mode, Phase, Record, TableUpdate
 from _mcast.engine.common.base import Options
 from _mcast.engine.model import ModelBackend
-from _mcast.engine.netns.network.limits import MLD_RESPONSE_FLOOR_S, WIRE_RESPONSE_FLOOR_S
+from _mcast.engine.netns.hosts.router import WIRE_RESPONSE_S
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.plan.types.by_protocol import ByProtocol
@@ -157,11 +157,10 @@ def as_held(plan: Plan) -> Plan:
     How long a host's querier waits after a leave is at least a tenth of a second on the wire. What a query of
     IGMPv1 leaves hosts to answer the kernel's bridge takes for ten seconds of its own.
     """
-    floors = {Dialect.IGMP: WIRE_RESPONSE_FLOOR_S, Dialect.MLD: MLD_RESPONSE_FLOOR_S}
 
     def held(querier: HostQuerier) -> HostQuerier:
         config = querier.config
-        least_s = max(config.last_member_interval_s, floors[config.dialect] * plan.speed)
+        least_s = max(config.last_member_interval_s, WIRE_RESPONSE_S[config.dialect] * plan.speed)
         return replace(querier, config=replace(config, last_member_interval_s=least_s))
 
     hosts = (replace(host, querier=host.querier.each(held)) for host in plan.hosts)

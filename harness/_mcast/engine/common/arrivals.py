@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from _mcast.analysis.observations.model import Arrived
+from _mcast.plan.types.model import Cast, Plan
 
 DatagramKey = tuple[int, str, int]
 """The stream number, the sender and the sequence number of a datagram."""
@@ -68,3 +69,13 @@ class ArrivalBuffer:
                 delays_us=delays_us if len(set(delays_us)) > 1 else delays_us[:1],
                 reordered=arrival.reordered,
             )
+
+
+def deliveries_per_second(plan: Plan) -> float:
+    """Return the maximum number of datagrams that the plan's streams deliver to hosts per real second."""
+    total = 0.0
+    for stream in plan.streams:
+        watchers = len(stream.watchers) if stream.cast is Cast.MULTICAST else 0
+        hearers = len(stream.receivers) + watchers
+        total += len(stream.senders) * hearers * plan.speed * stream.rate_per_s
+    return total

@@ -72,7 +72,7 @@ class Simulation:
         with _gc_disabled():
             self.network = Network(plan, self._events, emit, hosts_speed)
         self._timeline = Timeline(plan, self.network, self.network, emit)
-        self._tools = None if not plan.tools else self._make_tools()
+        self._tools = Probes(plan, self._events, self.network.udp, emit) if plan.tools else None
         if self._tools is not None and skips_steady_state:
             self._tools.skip_steady_state(self.network.flows)
 
@@ -98,9 +98,6 @@ class Simulation:
         """Yield the state machines of all switches, with IGMP before MLD for each switch."""
         for switch in self.network.switches.values():
             yield from switch.machines()
-
-    def _make_tools(self) -> Probes:
-        return Probes(self._plan, self._events, self.network.udp, self._emit)
 
     # --- settling -----------------------------------------------------------------------------------------
 

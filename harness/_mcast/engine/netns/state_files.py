@@ -1,17 +1,13 @@
 """Record the kernel state of the hosts whose state the plan does not know."""
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager
-
 from _mcast.errors import write_error
 from _mcast.plan.types.model import Plan
 from ..common.base import Options
 from ..common.inspection import inspected_hosts, state_file
+from .linux.namespaces import Enter
 
 
-def record_host_states(
-    plan: Plan, options: Options, enter_host: Callable[[str], AbstractContextManager[None]]
-) -> None:
+def record_host_states(plan: Plan, options: Options, enter_host: Enter) -> None:
     """Write one file per host to the run folder, if the run has an inspector. Raises HostError."""
     if options.inspector is None:
         return

@@ -9,8 +9,9 @@ from dataclasses import replace
 
 from _mcast.net.sockets import platform
 from _mcast.plan.types.implementations import Made
-from _mcast.plan.types.model import Cast, Plan
+from _mcast.plan.types.model import Plan
 lazy from _mcast.plan.workloads.cluster_pace import sustainable_speed
+from ..common.arrivals import deliveries_per_second
 from ..common.priority import can_raise_priority
 
 LABS_PER_CORE = 12
@@ -75,16 +76,6 @@ def cores() -> int:
 def slot_count() -> int:
     """Return how many small labs may run at once on this host."""
     return (LABS_PER_CORE_WITH_PRIORITY if can_raise_priority() else LABS_PER_CORE) * cores()
-
-
-def deliveries_per_second(plan: Plan) -> float:
-    """Return the maximum number of datagrams that the plan's streams deliver to hosts per real second."""
-    total = 0.0
-    for stream in plan.streams:
-        watchers = len(stream.watchers) if stream.cast is Cast.MULTICAST else 0
-        hearers = len(stream.receivers) + watchers
-        total += len(stream.senders) * hearers * plan.speed * stream.rate_per_s
-    return total
 
 
 def messages_per_second(plan: Plan) -> float:

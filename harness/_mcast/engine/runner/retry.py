@@ -31,7 +31,7 @@ from _mcast.errors import ExitCode, HarnessError, LabError
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.real_programs import installed_clusters
 from _mcast.scenario.source.duration import format_elapsed
-from . import load
+from ..common.arrivals import deliveries_per_second
 from .backends import NETNS, VIRTUAL, check_available, create
 from .outcome import Outcome
 from .predict import predict
@@ -258,7 +258,7 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
 
 def _is_expensive(plan: Plan) -> bool:
     """Return whether a plan delivers too many datagrams for a retry in virtual time."""
-    return load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
+    return deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
 
 
 def _in_real_time(request: RunRequest, outcome: Outcome) -> RunRequest:

@@ -130,11 +130,6 @@ def replace_root(mount_point: str) -> None:
     os.chdir("/")
 
 
-def anonymous_tmpfs() -> int:
-    """Return a descriptor for an empty tmpfs directory that is not mounted anywhere."""
-    return anonymous_mount("tmpfs")
-
-
 def anonymous_mount(kind: str) -> int:
     """Return a descriptor for a new mount of a file system, which is not attached anywhere (Linux 5.2)."""
     context = _number(_libc().syscall(_SYS_FSOPEN, _text(kind), _CLOEXEC))

@@ -3,12 +3,13 @@ from dataclasses import replace
 
 import pytest
 
+from _mcast.engine.common.arrivals import deliveries_per_second
 from _mcast.engine.runner import load
 from _mcast.plan.types.model import Plan
 
 
 def test_delivery_rate_scales_with_senders_receivers_and_speed(make_plan: Callable[..., Plan]) -> None:
-    assert load.deliveries_per_second(make_plan()) == 3 * 3 * 100
+    assert deliveries_per_second(make_plan()) == 3 * 3 * 100
 
 
 def test_large_labs_run_exclusively(make_plan: Callable[..., Plan]) -> None:

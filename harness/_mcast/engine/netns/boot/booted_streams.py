@@ -7,7 +7,8 @@ from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Plan
 from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import ADDRESS_CHANGES, find_address
-from ..workloads.traffic import Enter, TrafficSockets
+from ..linux.namespaces import Enter
+from ..workloads.traffic import TrafficSockets
 
 
 class BootedStreams:

@@ -9,8 +9,7 @@ the explanations. It ends a run only when a datagram meets a rule that it cannot
 have NAT rules and rate limits that no multicast reaches.
 """
 
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Sequence
 
 from _mcast.net.protocols.effects import TableChange
 from _mcast.net.sockets.loop import Loop
@@ -19,6 +18,7 @@ from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.types.multicast_paths import find_ingress_interfaces, routed_streams
 from _mcast.plan.types.routing import Routing, proxy_upstreams
+from ..linux.namespaces import Enter
 from .forwarding_rules import ForwardingRules
 from .kernel_router import KernelRouter, can_forward
 from .proxy_joins import ProxyJoins
@@ -28,7 +28,7 @@ from .userspace_router import UserspaceRouter
 class MulticastRouters:
     """The multicast forwarding of all routers that have routes. ``enter`` enters the namespace of a host."""
 
-    def __init__(self, plan: Plan, loop: Loop, enter: Callable[[str], AbstractContextManager[None]]) -> None:
+    def __init__(self, plan: Plan, loop: Loop, enter: Enter) -> None:
         self._plan = plan
         self._loop = loop
         self._enter = enter

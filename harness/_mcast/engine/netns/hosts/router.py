@@ -30,7 +30,9 @@ from ..recording.journal import LabJournal
 WIRE_RESPONSE_S = {Dialect.IGMP: 0.1, Dialect.MLD: 0.02}
 """The smallest Max Response Time that a query can use, in real seconds, for each protocol.
 
-For IGMP, the wire format sets the limit. For MLD, the hosts' kernels set the limit.
+IGMP encodes the time in tenths of a second (RFC 2236 section 2.2), and the value 0 denotes a version 1 query.
+MLD encodes it in milliseconds (RFC 2710 section 3.4), but a host needs five kernel ticks at HZ=250 to
+respond.
 """
 
 

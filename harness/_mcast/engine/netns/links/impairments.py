@@ -233,18 +233,6 @@ class ImpairedLinks:
                 losses.set(impaired.impairments)
                 losses.set(())
 
-    def last_due_s(self) -> float | None:
-        """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
-        return self.relay.last_due_s()
-
-    def newly_dropped(self) -> int:
-        """Return the number of frames that the link relay has dropped since the last call because of host
-        load.
-
-        The relay is the userspace code that forwards frames on impaired links.
-        """
-        return self.relay.newly_dropped()
-
     def close(self) -> None:
         """Close all sockets. The remaining resources are removed together with the network namespaces."""
         self.relay.close()

@@ -10,7 +10,7 @@ import errno
 import os
 import resource
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import cache
 from pathlib import Path
 
@@ -48,6 +48,10 @@ _KERNEL_DEFAULTS = {
 For example, systemd enables rp_filter and promote_secondaries, and Docker enables forwarding. Forwarding
 comes first, because changing it also changes accept_redirects.
 """
+
+
+Enter = Callable[[str], AbstractContextManager[None]]
+"""A function that returns a context manager for entering the network namespace of the named host."""
 
 
 def setns(fd: int) -> None:
@@ -93,12 +97,8 @@ def creating_namespaces() -> Iterator[Callable[[], int]]:
                 path.write_text(value, encoding="ascii")
         return current_namespace()
 
-    home = current_namespace()
-    try:
+    with switching_namespaces():
         yield create
-    finally:
-        setns(home)
-        os.close(home)
 
 
 @cache

@@ -9,25 +9,19 @@ import array
 import fcntl
 import socket
 import struct
-from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager
+from collections.abc import Iterable
 
 from _mcast.plan.types.model import PlanHost
 from .error_hints import SystemCallError
 from .interfaces import send_single_segments
+from .namespaces import Enter
 
 _SIOCETHTOOL = 0x8946
 _ETHTOOL_STXCSUM = 0x17
 _IFREQ = struct.Struct("16sP16x")
 
 
-def disable_offload(
-    hosts: Iterable[PlanHost],
-    enter: Callable[[str], AbstractContextManager[object]],
-    *,
-    checksums: bool,
-    segmentation: bool,
-) -> None:
+def disable_offload(hosts: Iterable[PlanHost], enter: Enter, *, checksums: bool, segmentation: bool) -> None:
     """Disable the selected offloads on the adapters of hosts. ``enter`` enters the namespace of a host."""
     if not checksums and not segmentation:
         return

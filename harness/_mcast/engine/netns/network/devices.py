@@ -352,7 +352,7 @@ class Devices:
 
     def last_due_s(self) -> float | None:
         """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
-        return None if self._cables is None else self._cables.last_due_s()
+        return None if self.relay is None else self.relay.last_due_s()
 
     def catch_up(self) -> None:
         """Wait until all frames sent so far have passed through every Open vSwitch daemon.
@@ -373,7 +373,7 @@ class Devices:
         """
         for switch in self._switches.values():
             switch.report_drops()
-        for reader_name, reader in (("the relay", self._cables), ("a router", self.helpers.routers)):
+        for reader_name, reader in (("the relay", self.relay), ("a router", self.helpers.routers)):
             if reader is not None and (lost := reader.newly_dropped()):
                 self._emit(
                     HostDisturbance(at_s=self._clock.now(), what="socket", count=lost, host=reader_name)

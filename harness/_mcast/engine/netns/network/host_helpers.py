@@ -4,8 +4,7 @@ The helpers are queriers, emulated IGMP and MLD stacks, senders of forged frames
 reports after a bond failover, and multicast routers.
 """
 
-from collections.abc import Callable, Container
-from contextlib import AbstractContextManager
+from collections.abc import Container
 
 from _mcast.analysis.observations.model import UserspaceRouting
 from _mcast.engine.common.base import Emit
@@ -20,15 +19,14 @@ from ..hosts.multicast_router import MulticastRouters
 from ..hosts.packet_injection import Forger
 from ..hosts.router import RouterQuerier, advertised_intervals
 from ..linux.interfaces import interface_of
+from ..linux.namespaces import Enter
 from ..recording.clock import Clock
 
 
 class HostHelpers:
     """The helpers of all hosts, by host name. ``enter`` enters the namespace of a host."""
 
-    def __init__(
-        self, plan: Plan, loop: Loop, clock: Clock, enter: Callable[[str], AbstractContextManager[None]]
-    ) -> None:
+    def __init__(self, plan: Plan, loop: Loop, clock: Clock, enter: Enter) -> None:
         self._plan = plan
         self._loop = loop
         self._clock = clock

@@ -10,6 +10,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from _mcast.engine.common.arrivals import deliveries_per_second
 from _mcast.engine.common.base import UnsupportedSetting
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
@@ -21,7 +22,7 @@ from _mcast.plan.settings.hosts import UNSOLICITED_V3_S
 from _mcast.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
 from _mcast.plan.types.fencing import FencingKind
 from _mcast.plan.types.implementations import Made
-from _mcast.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
+from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
 from _mcast.scenario.profiles import DataPlane, load
 lazy from _mcast.config.linux_commands import find_virtual_time_need
 from ..hosts.router import WIRE_RESPONSE_S
@@ -32,17 +33,6 @@ BRIDGE_QUERY_FLOOR_S = 1.0
 """The minimum query interval and startup query interval of a Linux bridge, in seconds.
 
 The kernel silently raises smaller values to this minimum.
-"""
-WIRE_RESPONSE_FLOOR_S = WIRE_RESPONSE_S[Dialect.IGMP]
-"""The smallest Max Response Time, in seconds, that an IGMP query can specify.
-
-The field is encoded in tenths of a second (RFC 2236 section 2.2), and the value 0 denotes a version 1 query.
-"""
-MLD_RESPONSE_FLOOR_S = WIRE_RESPONSE_S[Dialect.MLD]
-"""The smallest Maximum Response Delay, in seconds, that a lab supports in an MLD query.
-
-MLD encodes the delay in milliseconds (RFC 2710 section 3.4), but a host needs five kernel ticks at HZ=250 to
-respond.
 """
 UNSOLICITED_FLOOR_S = 0.008
 """The minimum interval, in seconds, between a host's unsolicited membership reports.
@@ -182,8 +172,8 @@ def _forged_timers(plan: Plan) -> Iterator[TimerLimit]:
                 owner=f"forged query from {action.target}",
                 name="max response time",
                 value_s=action.forgery.message.max_response_s,
-                floor_s=WIRE_RESPONSE_FLOOR_S,
-                reason="IGMP encodes this time in tenths of a second",
+                floor_s=WIRE_RESPONSE_S[Dialect.IGMP],
+                reason=_RESPONSE_REASONS[Dialect.IGMP],
             )
 
 
@@ -213,7 +203,7 @@ def _switch_timers(plan: Plan, switch: PlanSwitch, *, leaves: bool) -> Iterator[
                 owner=switch.name,
                 name=f"{of}last member query interval",
                 value_s=behaviour.last_member_interval_s,
-                floor_s=_response_floor_s(behaviour.dialect),
+                floor_s=WIRE_RESPONSE_S[behaviour.dialect],
                 reason=_RESPONSE_REASONS[behaviour.dialect],
                 setting=(*under, "last_member_interval"),
             )
@@ -243,10 +233,6 @@ def _settings_path(dialect: Dialect) -> tuple[str, ...]:
     return ("mld",) if dialect is Dialect.MLD else ()
 
 
-def _response_floor_s(dialect: Dialect) -> float:
-    return MLD_RESPONSE_FLOOR_S if dialect is Dialect.MLD else WIRE_RESPONSE_FLOOR_S
-
-
 _RESPONSE_REASONS = {
     Dialect.IGMP: "IGMP encodes this time in tenths of a second",
     Dialect.MLD: "Linux hosts schedule their responses in ticks of 4 ms",
@@ -259,7 +245,7 @@ def _querier_timers(owner: str, querier: QuerierConfig, under: tuple[str, ...]) 
         owner=owner,
         name=f"{_of(querier.dialect)}max response time",
         value_s=querier.max_response_s,
-        floor_s=_response_floor_s(querier.dialect),
+        floor_s=WIRE_RESPONSE_S[querier.dialect],
         reason=_RESPONSE_REASONS[querier.dialect],
         setting=(*under, "max_response"),
     )
@@ -313,10 +299,7 @@ def _sizes(plan: Plan) -> Iterator[str]:
 
 
 def _load(plan: Plan) -> Iterator[str]:
-    total = 0.0
-    for stream in plan.streams:
-        hearers = len(stream.receivers) + (len(stream.watchers) if stream.cast is Cast.MULTICAST else 0)
-        total += len(stream.senders) * max(0, hearers) * plan.speed * stream.rate_per_s
+    total = deliveries_per_second(plan)
     if total > MAX_DELIVERIES_PER_SECOND:
         yield (
             f"the streams would deliver {total:,.0f} datagrams per second of real time at speed "

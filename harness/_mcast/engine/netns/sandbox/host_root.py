@@ -52,7 +52,7 @@ class HostRoot:
 
     def enter(self) -> None:
         """Build the copy, and make it the root directory. Raises OSError."""
-        layers = kernel.anonymous_tmpfs()
+        layers = kernel.anonymous_mount("tmpfs")
         try:
             # Absolute paths still lead to the host, because a mount on / does not change a process's root.
             kernel.attach_mounts(layers, "/")

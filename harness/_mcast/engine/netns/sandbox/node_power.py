@@ -103,4 +103,4 @@ class NodePower:
     def _kill(self, action: Action | None) -> None:
         if action is not None and self._ending.get(action.target) is action:
             del self._ending[action.target]
-            self.sandboxes.kill_all(action.target)
+            self.sandboxes.signal_all(action.target, signal.SIGKILL)

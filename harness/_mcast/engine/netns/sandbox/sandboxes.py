@@ -15,7 +15,6 @@ The programs of a device with an image run in a nested PID namespace (see ``cont
 import errno
 import os
 import select
-import signal
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -239,10 +238,6 @@ class Sandboxes:
         if isinstance(result, str):
             raise LabError(f"cannot send signal {number}: {result}")
         return bool(result)
-
-    def kill_all(self, device: str) -> None:
-        """Kill every process on a device."""
-        self.signal_all(device, signal.SIGKILL)
 
     def signal_all(self, device: str, number: int, spared: Spared | None = None) -> None:
         """Send a signal to every process on a device, except to those of the programs in ``spared``."""

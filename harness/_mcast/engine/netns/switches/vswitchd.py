@@ -19,15 +19,14 @@ import os
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 from typing import Any
 
 from _mcast.errors import HostError, HostRefusedError, LabError
-from _mcast.net.sockets.system_calls import anonymous_tmpfs, memfd_create
+from _mcast.net.sockets.system_calls import anonymous_mount, memfd_create
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.profiles import DataPlane
 from ..links.wiring import BRIDGE
@@ -101,7 +100,8 @@ class Daemons:
         self._namespace = namespace
         self._stack = ExitStack()
         self._folder = Path()
-        self._remove: Callable[[], None] = _nothing
+        self._files = self._stack.enter_context(ExitStack())
+        """Removes the folder when it is closed."""
         self._daemons: list[subprocess.Popen[bytes]] = []
         self._stderr = memfd_create(f"stderr of {name}")
         self._stack.callback(os.close, self._stderr)
@@ -112,13 +112,12 @@ class Daemons:
     def launch_database(self) -> None:
         """Start ovsdb-server on an empty database."""
         try:
-            files = anonymous_tmpfs()
+            files = anonymous_mount("tmpfs")
             self._folder = Path(f"/proc/{os.getpid()}/fd/{files}")
-            self._remove = partial(os.close, files)
+            self._files.callback(os.close, files)
         except OSError:  # a container's seccomp filter may reject the system call
             self._folder = Path(tempfile.mkdtemp(prefix="mcast-ovs-"))
-            self._remove = partial(shutil.rmtree, self._folder, ignore_errors=True)
-        self._stack.callback(self._remove_files)
+            self._files.callback(shutil.rmtree, self._folder, ignore_errors=True)
         tool = (_require_tool("ovsdb-tool"), "create", str(self._folder / "conf.db"))
         try:
             subprocess.run(  # noqa: S603  a known program by its full path, without a shell
@@ -213,28 +212,24 @@ class Daemons:
         lines = os.pread(self._stderr, size, 0).decode(errors="replace").splitlines()
         return " / ".join(lines[-3:]) or "no error was logged"
 
-    def _remove_files(self) -> None:
-        remove, self._remove = self._remove, _nothing
-        remove()
-
     # --- database -----------------------------------------------------------------------------------------
 
-    def _select(self, table: str, *columns: str) -> list[dict[str, Any]]:
+    def _execute(self, *operations: Row, limit_s: float = LIMIT_S) -> Any:
         if self._database is None:
             raise LabError(f"{self.name}: ovsdb-server has not been started")
+        return self._database.call("transact", _DATABASE, *operations, limit_s=limit_s)
+
+    def _select(self, table: str, *columns: str) -> list[dict[str, Any]]:
         select: Row = {"op": "select", "table": table, "where": [], "columns": list(columns)}
-        (answer,) = self._database.call("transact", _DATABASE, select, limit_s=LIMIT_S)
+        (answer,) = self._execute(select)
         return list(answer["rows"])
 
     def _transact(self, *operations: Row) -> None:
         """Execute operations atomically and increment the configuration sequence number."""
-        if self._database is None:
-            msg = f"{self.name}: ovsdb-server has not been started"
-            raise LabError(msg)
         self._configured += 1
         numbered: Row = {"op": "update", "table": "Open_vSwitch", "where": []}
         numbered["row"] = {"next_cfg": self._configured}
-        answers = self._database.call("transact", _DATABASE, *operations, numbered, limit_s=LIMIT_S)
+        answers = self._execute(*operations, numbered)
         for answer in answers:
             if answer is not None and "error" in answer:
                 msg = (
@@ -248,8 +243,6 @@ class Daemons:
 
         This uses OVSDB's ``wait`` operation, which blocks in the server (RFC 7047 section 5.2.6).
         """
-        if self._database is None:
-            return
         wait: Row = {
             "op": "wait",
             "table": "Open_vSwitch",
@@ -259,7 +252,7 @@ class Daemons:
             "rows": [{"cur_cfg": self._configured}],
             "timeout": round(LIMIT_S * 1000),
         }
-        answers: list[dict[str, Any]] = self._database.call("transact", _DATABASE, wait, limit_s=LIMIT_S + 1)
+        answers: list[dict[str, Any]] = self._execute(wait, limit_s=LIMIT_S + 1)
         if answers[0].get("error"):
             msg = (
                 f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovs-vswitchd to apply its "
@@ -307,7 +300,7 @@ class Vswitchd(Daemons):
         if absent:
             msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._last_errors()}"
             raise HostRefusedError(msg, VERSION_HINT)
-        self._remove_files()
+        self._files.close()
 
     def configure(self, settings: BridgeSettings) -> None:
         """Change the bridge and port settings and wait until they take effect. Raises LabError."""
@@ -344,12 +337,6 @@ class Vswitchd(Daemons):
             _insert("Bridge", "bridge", bridge | _bridge_row(settings)),
             _insert("Open_vSwitch", "root", root),
         )
-
-
-def _nothing() -> None:
-    """Do nothing. This function is the placeholder for the cleanup callback while there are no files to
-    remove.
-    """
 
 
 def bring_up(switches: Sequence[tuple[Vswitchd, BridgeSettings]]) -> None:

@@ -17,8 +17,8 @@ from _mcast.plan.types.bulk import FRAME_BITS, PACKET_BYTES, PlanBulk
 from _mcast.plan.types.impairment import format_bandwidth
 from _mcast.plan.types.model import Action, ActionKind, Plan
 from ..links.relay import Relay
+from ..linux.namespaces import Enter
 from ..recording.clock import Clock
-from .traffic import Enter
 
 _TCP_HEADERS, _TCP_TIMESTAMPS, _UDP_HEADERS = 40, 12, 28
 _SEGMENTS_PER_WRITE = 2

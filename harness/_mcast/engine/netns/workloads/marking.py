@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from _mcast.plan.types.model import Cast, Plan
 from _mcast.plan.types.tools import PlanTool
 from ..linux import nft
+from ..linux.namespaces import Enter
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from .traffic import Enter
 
 _TABLE, _CHAIN = "lab-dscp", "output"
 _FAMILIES = {4: 2, 6: 10}

@@ -4,8 +4,6 @@ A packet socket captures the queries before the host's firewall, including any t
 host's own queries are not captured.
 """
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager
 from functools import partial
 
 from _mcast.engine.common.base import Emit
@@ -18,6 +16,7 @@ from _mcast.net.wire.membership import Query
 from _mcast.plan.resolve.addresses import mac_bytes
 from _mcast.plan.types.model import Plan, PlanHost
 from ..linux.interfaces import interface_of
+from ..linux.namespaces import Enter
 from ..recording.clock import Clock
 from ..recording.journal import LabJournal
 
@@ -31,7 +30,7 @@ class QuerySniffers:
         loop: Loop,
         clock: Clock,
         emit: Emit,
-        enter_host: Callable[[str], AbstractContextManager[None]],
+        enter_host: Enter,
         *,
         on_all_hosts: bool = False,
     ) -> None:

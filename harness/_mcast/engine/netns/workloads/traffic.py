@@ -12,8 +12,7 @@ host uses the new interface.
 
 import errno
 import socket
-from collections.abc import Callable, Container, Iterable
-from contextlib import AbstractContextManager
+from collections.abc import Container, Iterable
 from dataclasses import dataclass
 from functools import cached_property, partial
 from ipaddress import IPv4Address
@@ -33,6 +32,7 @@ from _mcast.plan.workloads.send_times import SendTimes
 from _mcast.plan.workloads.shared_sockets import find_socket_sharing_streams
 from ..linux.error_hints import SystemCallError
 from ..linux.interfaces import find_address, interface_of
+from ..linux.namespaces import Enter
 from ..linux.sockets import (
     PORTLESS_HEADER,
     announce,
@@ -62,9 +62,6 @@ _READ_BYTES = 128
 
 This is enough for the IP header, the UDP header, and the payload header that identifies the datagram.
 """
-
-Enter = Callable[[str], AbstractContextManager[None]]
-"""A function that returns a context manager for entering the network namespace of the named host."""
 
 
 class MembershipChanged(Protocol):

@@ -16,6 +16,7 @@ from _mcast.analysis.observations.program_records import ProgramExited, ProgramS
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.guest import is_guest_kernel
 from _mcast.engine.netns.linux.drop_log import read_drops, subscribe_to_drops
+from _mcast.engine.netns.linux.namespaces import Enter
 from _mcast.engine.netns.linux.netlink import (
     NETLINK_NETFILTER,
     NetlinkSocket,
@@ -31,7 +32,6 @@ from _mcast.net.sockets.packet import Tap
 from _mcast.net.sockets.packet_ring import PacketRing
 from _mcast.net.wire import ethernet
 from _mcast.plan.types.model import Action, Cast, ExpectProgram, Plan
-from ..traffic import Enter
 from .filters import concerns_ip_tables, find_unroutable, list_legacy_rules, list_nftables_rules
 from .flows import FlowCounter
 from .sockets import SocketTables
