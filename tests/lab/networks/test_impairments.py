@@ -22,6 +22,7 @@ from _mcast.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
 from _mcast.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
 from _mcast.engine.netns.links.relay import Relay
 from _mcast.engine.netns.linux.namespaces import inside
+from _mcast.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.pool import Pool
@@ -519,15 +520,17 @@ def test_socket_with_recverr_gets_no_error_for_lost_frame(cause: str) -> None:
         fabric.set_neighbours("n1", [(hosts[1].address, hosts[1].mac)])
         require_silent_drops(namespace)
         losses = Losses(namespace, "eth0", unnoticed=True)
+        with inside(namespace):
+            owner = NetlinkSocket(NETLINK_NETFILTER)
         if cause == "loss":
             losses.set((Impairment(loss=1.0, larger_than=1500),))
         else:
-            drop_oversized(namespace, "eth0", 1500)
+            drop_oversized("eth0", 1500, owner=owner)
         with inside(namespace):
             sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         with inside(fabric.host_fd("n2")):
             receiver = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        with sender, receiver:
+        with owner, sender, receiver:
             receiver.bind(("", PORT))
             receiver.settimeout(LIMIT_S)
             sender.setsockopt(socket.IPPROTO_IP, IP_RECVERR, 1)

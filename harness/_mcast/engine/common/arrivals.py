@@ -1,4 +1,4 @@
-"""Collect the arrivals of stream datagrams at all hosts, and combine them into one record per datagram."""
+"""Combine the arrivals of stream datagrams into one record per datagram, and estimate their rate."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -68,7 +68,6 @@ class SimulatedHost:
         "_firewall",
         "_has_queried",
         "_igmp",
-        "_is_genuine",
         "_journal",
         "_mac",
         "_mld",
@@ -82,6 +81,7 @@ class SimulatedHost:
         "end",
         "has_address",
         "is_guarded",
+        "is_native",
         "is_up",
         "name",
         "plan",
@@ -115,7 +115,8 @@ class SimulatedHost:
         self._journal = journal
         self._arrived = arrived
         self._mac = mac_bytes(plan.mac)
-        self._is_genuine = not plan.emulated
+        self.is_native = not plan.emulated
+        """Whether the host models the native Linux stack rather than an emulated stack."""
         machines = {
             config.dialect: MembershipHost(config, chance, port=INTERFACE)
             for config in plan.emulated.values() or _linux(plan, network, speed)
@@ -240,7 +241,7 @@ class SimulatedHost:
             raise ValueError(msg)
         together = self._wants.change(group, socket, wanted)
         report = partial(self._report_change, machine, group)
-        if self._events.zero_s is not None and self._is_genuine and machine.delays_report(together):
+        if self._events.zero_s is not None and self.is_native and machine.delays_report(together):
             self._events.at(self._events.now + REPORT_DELAY_S, report)
         else:
             report()
@@ -257,7 +258,7 @@ class SimulatedHost:
             if (machine := self._machine(dialect)) is None:
                 continue
             reports = machine.rejoin(self._events.now, carrier=carrier)
-            if dialect is Dialect.MLD and self._is_genuine and reports:
+            if dialect is Dialect.MLD and self.is_native and reports:
                 send = partial(self._send_pending, machine, machine.version, reports)
                 self._events.at(self._events.now + REPORT_DELAY_S, send)
             else:
@@ -274,7 +275,7 @@ class SimulatedHost:
         Adding an IPv6 address has the same effect on MLD as the return of the carrier (ipv6_mc_up).
         """
         plan, self.has_address = self.plan, present
-        if not self._is_genuine:
+        if not self.is_native:
             return
         if self._igmp is not None:
             self._igmp.set_source(plan.address if present else IPv4Address(0))
@@ -312,11 +313,6 @@ class SimulatedHost:
         """Send a forged packet."""
         self._transmit(frame_of(forgery))
 
-    @property
-    def is_native(self) -> bool:
-        """Whether the host models the native Linux stack rather than an emulated stack."""
-        return self._is_genuine
-
     # --- frames -------------------------------------------------------------------------------------------
 
     def receive(self, port: str, frame: bytes) -> None:
@@ -327,7 +323,7 @@ class SimulatedHost:
         dialect, read = found
         # Linux drops an IPv4 packet from one of its own addresses as a martian (fib_validate_source). The
         # host of a bridge therefore never answers the queries that the bridge sends from that address.
-        is_martian = self._is_genuine and read.source == self.plan.address and self.has_address
+        is_martian = self.is_native and read.source == self.plan.address and self.has_address
         if (only := self._only) is not None and not (self.is_guarded or self.records_queries or is_martian):
             due_s = only.receive_repeated_query(read, self._events.now)
             if due_s is not None:
@@ -352,7 +348,7 @@ class SimulatedHost:
 
     def _receive_control(self, dialect: Dialect, frame: bytes, read: ControlFrame) -> None:
         machine = self._igmp if dialect is Dialect.IGMP else self._mld
-        if machine is None or (self._is_genuine and not self._reaches_stack(frame)):
+        if machine is None or (self.is_native and not self._reaches_stack(frame)):
             return
         if machine.receive_parsed(read, self._events.now):
             self._wake_at(machine.next_answer_s)
@@ -394,7 +390,7 @@ class SimulatedHost:
     def _carry_out(self, machine: MembershipHost, effects: Iterable[Effect]) -> None:
         for effect in effects:
             if isinstance(effect, Send) and (
-                self._firewall is None or not self._is_genuine or self._may_pass(Direction.OUT, effect.frame)
+                self._firewall is None or not self.is_native or self._may_pass(Direction.OUT, effect.frame)
             ):
                 self._transmit(effect.frame)
         self._wake_at(machine.next_answer_s)
@@ -422,7 +418,7 @@ class SimulatedHost:
         if not is_sent:
             return
         self._transmit(frame)
-        if is_node and self._is_genuine:
+        if is_node and self.is_native:
             looped = frame[:6] + _NO_MAC + frame[12:]
             if (read := dialect.parse(looped)) is not None and self._loops_back(read):
                 self._receive_control(dialect, looped, read)

@@ -11,21 +11,24 @@ Requires CAP_NET_RAW. Kernel errors are raised as OSError.
 from __future__ import annotations
 
 import socket
+import struct
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from ..wire import ethernet
 from .bpf import CONTROL_AND_TAGGED, DATA_TO_GROUPS, MAX_FRAME, Instruction
 from .packet import (
     PACKET_AUXDATA,
     PACKET_MR_ALLMULTI,
+    SOL_PACKET,
     ReceiveTimestamps,
     newly_dropped,
     open_packet_socket,
     set_receive_mode,
-    stripped_tag,
 )
 
-_TAG_OFFSET = 12
+_AUX = struct.Struct("=IIIHHHH")
+_TAG_IS_VALID, _TAG_TYPE_IS_VALID = 1 << 4, 1 << 6  # linux/if_packet.h: TP_STATUS_VLAN_VALID, _TPID_VALID
 _ANCILLARY_BYTES = 256
 _READ_BATCH = 256
 """The maximum number of frames read from a socket per wakeup.
@@ -108,5 +111,10 @@ def _open(interface: str, program: Iterable[Instruction], all_groups: bool) -> s
 
 def _with_tag(frame: bytes, ancillary: Iterable[tuple[int, int, bytes]]) -> bytes:
     """Reinsert the VLAN tag that the kernel stripped and reported in the ancillary data."""
-    tag = stripped_tag(ancillary)
-    return frame[:_TAG_OFFSET] + tag + frame[_TAG_OFFSET:] if tag else frame
+    for level, kind, value in ancillary:
+        if level == SOL_PACKET and kind == PACKET_AUXDATA and len(value) >= _AUX.size:
+            status, _, _, _, _, control, ethertype = _AUX.unpack_from(value)
+            if status & _TAG_IS_VALID:
+                known = ethertype if status & _TAG_TYPE_IS_VALID else ethernet.VLAN_ETHERTYPES[0]
+                return ethernet.tagged(frame, control, known)
+    return frame

@@ -185,13 +185,9 @@ def _silence_host(interface: LocalInterface, mac: bytes, netlink: NetlinkSocket)
 
     Frames from other addresses still pass, so that the survey finds containers without cutting them off.
     """
-    family, table = nft.NFPROTO_NETDEV, _TABLE.format(interface.index)
     from_host = nft.payload((len(mac), len(mac)), base=nft.Base.LINK), nft.compare(mac)
-    messages = (
-        nft.new_table(family, table, owned=True),
-        nft.new_chain(family, table, "egress", nft.Hook.NETDEV_EGRESS, 0, interface.name),
-        nft.new_rule(family, table, "egress", (*_UNMARKED, *from_host, nft.verdict(nft.DROP))),
-    )
+    rule = (*_UNMARKED, *from_host, nft.verdict(nft.DROP))
+    messages = nft.egress_table(_TABLE.format(interface.index), interface.name, [rule], owned=True)
     netlink.transaction(messages, f"block this host's own traffic on {interface.name}", needs=EGRESS_HOOK)
 
 

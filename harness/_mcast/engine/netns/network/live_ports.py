@@ -48,7 +48,7 @@ class LivePorts:
         self._clock = clock
         self._monitors = [self._create_monitor(port) for port in plan.live_ports]
         self._watchers: dict[str, ChangeWatcher] = {}
-        """For each host, a socket that reports the link changes in the namespace of its live ports."""
+        """For each host, the watcher of the link changes in the namespace of its live ports."""
         self._hosts = [plan.host(name) for name in by_interface(plan.live_ports)]
         self._ends = {End(device=host.switch, port=host.port): host for host in self._hosts}
 
