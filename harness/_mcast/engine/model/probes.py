@@ -7,7 +7,7 @@ their results.
 from collections.abc import Iterable
 from functools import partial
 
-from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
+from _mcast.net.protocols.probes.program import Event, OutputLine, ProbeExited
 from _mcast.net.protocols.totem.program import DOWNCHECK_S, FATAL_ERROR, ClusterProgram
 from _mcast.plan.neighbours import may_change_addresses
 from _mcast.plan.types.model import Plan, PlanHost
@@ -156,10 +156,8 @@ class _Part:
         if self._is_waiting:
             self._events.at(self._events.now + DOWNCHECK_S, partial(self._start_again, node))
             return
-        self._times.now()
         message = f"the node cannot use its address {node.sockets.local}"
-        self.account(StartFailed(message=message), self._times.recorded_s)
-        self.account(ProbeExited(status=FATAL_ERROR), self._times.recorded_s)
+        self._record(StartFailed(message=message), ProbeExited(status=FATAL_ERROR))
 
     def _start_again(self, node: ClusterProgram) -> None:
         if not self._is_waiting:
@@ -174,10 +172,13 @@ class _Part:
             self.start()
 
     def _fail(self, message: str) -> None:
+        self._record(OutputLine(text=message, error=True), ProbeExited(status=_FAILED))
+
+    def _record(self, *events: Event) -> None:
+        """Record events at the current time."""
         self._times.now()
-        at_s = self._times.recorded_s
-        self.account(OutputLine(text=message, error=True), at_s)
-        self.account(ProbeExited(status=_FAILED), at_s)
+        for event in events:
+            self.account(event, self._times.recorded_s)
 
     def start(self) -> None:
         """Start the program, unless its sockets could not be opened."""
@@ -196,15 +197,13 @@ class _Part:
         """Interrupt the program as Ctrl-C would, or kill it if its host crashes."""
         if self._is_waiting:
             self._is_waiting = False
-            self._times.now()
-            self.account(ProbeExited(status=KILLED if self.hosted.killed else 0), self._times.recorded_s)
+            self._record(ProbeExited(status=KILLED if self.hosted.killed else 0))
         if self._at_work is None or self._at_work.ended is not None:
             return
         if self.hosted.killed:
             self._at_work.close()
             self._at_work = None
-            self._times.now()
-            self.account(ProbeExited(status=KILLED), self._times.recorded_s)
+            self._record(ProbeExited(status=KILLED))
         else:
             self._at_work.interrupt()
 
