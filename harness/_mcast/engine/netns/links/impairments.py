@@ -201,10 +201,8 @@ class ImpairedLinks:
         sets_mtu = any("mtu" in command.argv for command in host.commands)
         is_needed = mtu < host.mtu or sets_mtu or installed is not None
         if is_needed and mtu != installed and self._hides_from_hosts:
-            namespace = self._fabric.host_fd(host.name)
-            drop_oversized(
-                namespace, host.interface, mtu, owner=self._filters.socket(namespace), logged=self._logs_drops
-            )
+            owner = self._filters.socket(self._fabric.host_fd(host.name))
+            drop_oversized(host.interface, mtu, owner=owner, logged=self._logs_drops)
             self._size_limits[host.name] = mtu
 
     def _drop_tags(self, host: PlanHost, port: Port) -> None:
@@ -234,18 +232,6 @@ class ImpairedLinks:
                 losses = self._losses_of(impaired.end)
                 losses.set(impaired.impairments)
                 losses.set(())
-
-    def last_due_s(self) -> float | None:
-        """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
-        return self.relay.last_due_s()
-
-    def newly_dropped(self) -> int:
-        """Return the number of frames that the link relay has dropped since the last call because of host
-        load.
-
-        The relay is the userspace code that forwards frames on impaired links.
-        """
-        return self.relay.newly_dropped()
 
     def close(self) -> None:
         """Close all sockets. The remaining resources are removed together with the network namespaces."""

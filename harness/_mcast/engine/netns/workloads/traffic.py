@@ -12,9 +12,7 @@ host uses the new interface.
 
 import errno
 import socket
-import struct
-from collections.abc import Callable, Container, Iterable
-from contextlib import AbstractContextManager
+from collections.abc import Container, Iterable
 from dataclasses import dataclass
 from functools import cached_property, partial
 from ipaddress import IPv4Address
@@ -24,7 +22,7 @@ from _mcast.analysis.observations.membership import INTERFACE_CHANGED
 from _mcast.analysis.observations.model import HostDisturbance, Membership, Sent
 from _mcast.engine.common.arrivals import ArrivalBuffer
 from _mcast.engine.common.base import Emit
-from _mcast.net.sockets.groups import InterfaceSelector
+from _mcast.net.sockets.groups import InterfaceSelector, count_drops
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import newly_dropped
 from _mcast.net.wire import probe
@@ -34,6 +32,7 @@ from _mcast.plan.workloads.send_times import SendTimes
 from _mcast.plan.workloads.shared_sockets import find_socket_sharing_streams
 from ..linux.error_hints import SystemCallError
 from ..linux.interfaces import find_address, interface_of
+from ..linux.namespaces import Enter
 from ..linux.sockets import (
     PORTLESS_HEADER,
     announce,
@@ -51,7 +50,6 @@ from ..recording.clock import Clock, to_microseconds
 from .batch_receive import BatchReader
 from .stream_senders import NO_ADDRESS, StreamSenders
 
-_SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8
 _SMALL_SENDS_BETWEEN_READS, _SMALL_BYTES = 32, 1500
 """The maximum number and size, in bytes, of the small datagrams that are sent between two reads of the
@@ -64,9 +62,6 @@ _READ_BYTES = 128
 
 This is enough for the IP header, the UDP header, and the payload header that identifies the datagram.
 """
-
-Enter = Callable[[str], AbstractContextManager[None]]
-"""A function that returns a context manager for entering the network namespace of the named host."""
 
 
 class MembershipChanged(Protocol):
@@ -316,14 +311,11 @@ class TrafficSockets:
     def _close_receiver(self, key: ReceiverKey) -> None:
         if (sock := self._receivers.pop(key, None)) is not None:
             self._drops.pop(f"{key[0]}/{sock.fileno()}", None)
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(sock)
 
     def _close_taps(self, hosts: Container[str]) -> None:
         for key in [key for key in self._taps if key[0] in hosts]:
-            sock = self._taps.pop(key)
-            self._loop.unwatch(sock.fileno())
-            sock.close()
+            self._loop.unwatch_and_close(self._taps.pop(key))
 
     # --- membership ---------------------------------------------------------------------------------------
 
@@ -545,7 +537,7 @@ class TrafficSockets:
         A socket drops datagrams if the lab does not read them in time.
         """
         for (host, *_), sock in self._receivers.items():
-            drops = struct.unpack_from("9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8]
+            drops = count_drops(sock)
             if drops and sock.type == socket.SOCK_DGRAM:
                 with self._enter(host):
                     drops = min(drops, overflows())  # the socket also counts invalid checksums
