@@ -231,7 +231,6 @@ class Devices:
         self.helpers.close()
         self._state.close()
         self._live_ports.close()
-        self._trees.close()
         self.guards.close()
         for switch in self._switches.values():
             switch.close()

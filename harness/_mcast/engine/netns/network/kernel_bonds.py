@@ -9,7 +9,6 @@ transmit balancing, which would need the load of each member.
 
 import time
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from functools import partial
 
 from _mcast.analysis.observations.model import PortState, StepExecuted
@@ -23,9 +22,9 @@ from _mcast.scenario.profiles import DataPlane
 from ..links.fabric import READY_LIMIT_S, Fabric
 from ..links.impairments import ImpairedLinks
 from ..links.wiring import End
+from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import LINK_CHANGES
 from ..linux.namespaces import inside
-from ..linux.netlink import NetlinkSocket, NotificationsLostError
 from ..linux.sockets import INTERFACE
 from ..recording.clock import Clock
 from .host_helpers import HostHelpers
@@ -65,7 +64,7 @@ class KernelBonds:
         aggregated = {bond.end.device for bond in bonds if bond.partner is not None}
         self._nodes.update(host.name for host in plan.hosts if host.name in aggregated and not host.emulated)
         self._active: dict[str, int | None] = {}
-        self._watchers: dict[str, NetlinkSocket] = {}
+        self._watchers: dict[str, ChangeWatcher] = {}
 
     def start(self, links: ImpairedLinks) -> None:
         """Wait until all bundles use their members, and start to watch for failovers. Raises LabError."""
@@ -168,13 +167,13 @@ class KernelBonds:
         interfaces = {host.name for host in self._plan.interfaces_of(node)}
         for name, bond in self._standby.items():
             if bond.end.device in interfaces:
-                self._unwatch(name)
+                self._watchers.pop(name).close()
                 self._watch(name)
 
     def close(self) -> None:
         """Stop watching."""
         for name in list(self._watchers):
-            self._unwatch(name)
+            self._watchers.pop(name).close()
 
     def _end_of(self, bond: PlanBond) -> End:
         return self._fabric.link_end(bond.end.device, bond.end.port)
@@ -182,18 +181,10 @@ class KernelBonds:
     def _watch(self, name: str) -> None:
         device, _ = self._end_of(self._standby[name])
         with inside(self._fabric.bundles.namespace_of(device)):
-            watcher = self._watchers[name] = NetlinkSocket()
-        watcher.subscribe(LINK_CHANGES)
-        self._loop.watch(watcher.fileno(), partial(self._follow_failover, name))
-
-    def _unwatch(self, name: str) -> None:
-        watcher = self._watchers.pop(name)
-        self._loop.unwatch(watcher.fileno())
-        watcher.close()
+            follow = partial(self._follow_failover, name)
+            self._watchers[name] = ChangeWatcher(self._loop, [LINK_CHANGES], follow)
 
     def _follow_failover(self, name: str) -> None:
-        with suppress(NotificationsLostError):
-            self._watchers[name].receive()
         bond = self._standby[name]
         active = self._fabric.bundles.active_member(self._end_of(bond))
         if active == self._active[name]:

@@ -72,21 +72,15 @@ class NativeTrees:
         limit_s = max(2 * (tree.max_age_s + 2 * tree.forward_delay_s) for tree in self._trees.values())
         began_s = changed_s = time.monotonic()
         states = self._read()
-        while waiting := self._waiting(states) or time.monotonic() < changed_s + _STABLE_S:
+        while not _TRANSIENT.isdisjoint(states.values()) or time.monotonic() < changed_s + _STABLE_S:
             if time.monotonic() > began_s + limit_s:
-                raise LabError(f"the spanning tree has not converged after {limit_s:g} s: {waiting}")
+                listed = ", ".join(f"{port} is {state}" for port, state in states.items())
+                raise LabError(f"the spanning tree has not converged after {limit_s:g} s: {listed}")
             wait(_POLL_S)
             states, before = self._read(), states
             if states != before:
                 changed_s = time.monotonic()
         self._record()
-
-    def close(self) -> None:
-        """Stop recording."""
-        self._poll.set(None)
-
-    def _waiting(self, states: Mapping[str, str]) -> list[str]:
-        return [port for port, state in states.items() if state in _TRANSIENT]
 
     def _read(self) -> dict[str, str]:
         """Return the protocol's name for the state of every port, keyed by ``switch:port``."""
