@@ -13,6 +13,7 @@ from ..scenario.loader import LoadedVariant, revise_variant
 from ..scenario.profiles import Profile
 from ..scenario.sections.expectations import ClusterState, Expectation, Reports, RouterState, SwitchState
 from ..scenario.source import Mapping, Node, Sequence, parse, put
+from ..scenario.source import items_of as items_of
 from .build import build
 from .control_scope import limit_expectation
 from .resolve.names import ErrorCollector
@@ -222,14 +223,6 @@ def _is_valid(variant: LoadedVariant, entries: list[_Entry]) -> bool:
     return True
 
 
-def items_of(tree: Mapping, key: str) -> tuple[Node, ...]:
-    """Return the items of a top-level list, such as the timeline."""
-    node = tree.get(key)
-    return node.items if isinstance(node, Sequence) else ()
-
-
-def with_items(tree: Node, key: str, items: Iterable[Node]) -> Mapping:
+def with_items(tree: Mapping, key: str, items: Iterable[Node]) -> Mapping:
     """Return a tree with other items in a top-level list."""
-    changed = put(tree, (key,), Sequence(items=tuple(items), where=tree.where))
-    assert isinstance(changed, Mapping)
-    return changed
+    return put(tree, (key,), Sequence(items=tuple(items), where=tree.where))

@@ -9,7 +9,18 @@ from dataclasses import dataclass, field, replace
 from ..scenario.flow_style import flow
 from ..scenario.loader import LoadedVariant
 from ..scenario.node_groups import split_changed_groups
-from ..scenario.source import FilePosition, Mapping, Node, Scalar, Sequence, is_edit, put, to_data
+from ..scenario.source import (
+    FilePosition,
+    Mapping,
+    Node,
+    Scalar,
+    Sequence,
+    entries_of,
+    is_edit,
+    node_at,
+    put,
+    to_data,
+)
 from .fix_changes import steps_missing_from
 from .replaced_values import KeyPath, find_lost_parts, is_list, only_omits, restore_lost_parts, split_items
 lazy from ..secrets import redact
@@ -69,30 +80,19 @@ def compare_with_fault(fix: LoadedVariant, fault: LoadedVariant) -> list[Differe
 
 def deleted_hosts(fix: LoadedVariant) -> set[str]:
     """Return the names of the nodes, node groups and routers that a variant deletes with ``null``."""
-    network = _entries(_entries(fix.change).get("network"))
-    hosts = {**_entries(network.get("nodes")), **_entries(network.get("routers"))}
+    hosts = entries_of(fix.change, "network", "nodes") | entries_of(fix.change, "network", "routers")
     return {name for name, entry in hosts.items() if to_data(entry) is None}
 
 
 def _with_groups_split_like(tree: Mapping, other: Mapping) -> Mapping:
     """Split the node groups that are split in another tree, so that their nodes can be compared."""
-    own = _nodes(tree)
-    for name, entry in _nodes(other).items():
-        group = entry.get("member_of") if isinstance(entry, Mapping) else None
+    own = entries_of(tree, "network", "nodes")
+    for name, entry in entries_of(other, "network", "nodes").items():
+        group = node_at(entry, "member_of")
         if isinstance(group, Scalar) and group.text in own and name == f"{group.text}1" and name not in own:
             changed = put(tree, ("network", "nodes", name), Mapping(entries=(), where=group.where))
-            assert isinstance(changed, Mapping)
             tree = split_changed_groups(changed, [])
     return tree
-
-
-def _nodes(tree: Mapping) -> dict[str, Node]:
-    network = tree.get("network")
-    return _entries(network.get("nodes") if isinstance(network, Mapping) else None)
-
-
-def _entries(node: Node | None) -> dict[str, Node]:
-    return {key.text: value for key, value in node.entries} if isinstance(node, Mapping) else {}
 
 
 def _replacing_positions(change: Node | None) -> Iterator[FilePosition]:
@@ -100,7 +100,7 @@ def _replacing_positions(change: Node | None) -> Iterator[FilePosition]:
 
     A merge keeps the positions, so they identify the values that the variant itself has written.
     """
-    for value in _entries(change).values():
+    for value in entries_of(change).values():
         if not (isinstance(value, Sequence) and value.items and is_edit(value.items[0])):
             yield value.where
             yield from _replacing_positions(value)
@@ -121,7 +121,7 @@ def _compare(
         if path[-1] in _SHOWN_WHOLE:
             yield Difference(path=path, text=_describe(path, old, new))
             return
-        old_values, new_values = _entries(old), _entries(new)
+        old_values, new_values = entries_of(old), entries_of(new)
         for key in {**old_values, **new_values}:
             yield from _compare((*path, key), old_values.get(key), new_values.get(key), replacing)
         return

@@ -19,7 +19,18 @@ from ..scenario.flow_style import flow
 from ..scenario.loader import LoadedVariant, revise_variant
 from ..scenario.sections.timeline import ACTIONS
 from ..scenario.sections.tools import tool_of
-from ..scenario.source import Mapping, Node, Scalar, Sequence, closest, parse, put, to_data
+from ..scenario.source import (
+    Mapping,
+    Node,
+    Scalar,
+    Sequence,
+    closest,
+    entries_of,
+    items_of,
+    parse,
+    put,
+    to_data,
+)
 from ..scenario.source.duration import MAX_DURATION_S
 from .build import build
 from .neighbour_assumptions import with_unplanned_steps
@@ -110,10 +121,9 @@ class LiveScenario:
         """Build the plan with some live steps and expectations. Raises ScenarioError."""
 
         def revise(tree: Mapping) -> Mapping:
-            changed: Node = self._apply_steps(tree, steps)
+            changed = self._apply_steps(tree, steps)
             if expectations:
                 changed = put(changed, ("expect",), Sequence(items=expectations, where=expectations[0].where))
-            assert isinstance(changed, Mapping)
             return changed
 
         variant = revise_variant(self.variant, early=lambda tree: tree, late=revise)
@@ -148,27 +158,22 @@ class LiveScenario:
 
         The duration and the expectations are removed.
         """
-        changed: Node = tree
+        changed = tree
         ignored = ("timeline", "programs") if self.at_rest and not self.is_test else ()
         for name in ("expect", "duration", *ignored):
             changed = put(changed, (name,), _null(tree))
         if self.at_rest:
             changed = _without_schedule(changed)
-        assert isinstance(changed, Mapping)
         before = changed.get("timeline")
         kept = self._initial_linux_steps(tree) if self.at_rest else ()
         items = (*(before.items if isinstance(before, Sequence) else kept), *steps)
         if not items:
             return changed
-        laid = put(changed, ("timeline",), Sequence(items=items, where=items[0].where))
-        assert isinstance(laid, Mapping)
-        return laid
+        return put(changed, ("timeline",), Sequence(items=items, where=items[0].where))
 
     def _initial_linux_steps(self, tree: Mapping) -> tuple[Node, ...]:
         """Return the ``linux`` steps at time 0, with which a variant adds to a host's initial state."""
-        timeline = tree.get("timeline")
-        written = timeline.items if isinstance(timeline, Sequence) else ()
-        steps = zip(written, self.variant.scenario.timeline, strict=False)
+        steps = zip(items_of(tree, "timeline"), self.variant.scenario.timeline, strict=False)
         return tuple(node for node, step in steps if step.linux and step.at == Moment())
 
 
@@ -192,21 +197,16 @@ def with_relays_on_demand(plan: Plan) -> Plan:
     return replace(plan, relayed=tuple(dict.fromkeys((*plan.relayed, *single))), relays_on_demand=True)
 
 
-def _without_schedule(tree: Node) -> Node:
+def _without_schedule(tree: Mapping) -> Mapping:
     """Remove the tools, bulk flows, connections and traffic start and stop times from a YAML tree."""
-    traffic = tree.get("traffic") if isinstance(tree, Mapping) else None
-    if not isinstance(traffic, Mapping):
-        return tree
-    for key, use in traffic.entries:
-        is_timed = isinstance(use, Mapping) and any(
-            use.get(kind) is not None for kind in ("bulk", "connections")
-        )
-        if tool_of(to_data(use)) or is_timed:
-            tree = put(tree, ("traffic", key.text), _null(use))
+    for name, use in entries_of(tree, "traffic").items():
+        keys = entries_of(use)
+        if tool_of(to_data(use)) or "bulk" in keys or "connections" in keys:
+            tree = put(tree, ("traffic", name), _null(use))
             continue
-        for name in _TIME_KEYS:
-            if isinstance(use, Mapping) and use.get(name) is not None:
-                tree = put(tree, ("traffic", key.text, name), _null(use))
+        for key in _TIME_KEYS:
+            if key in keys:
+                tree = put(tree, ("traffic", name, key), _null(use))
     return tree
 
 

@@ -15,7 +15,7 @@ from .model import Scenario
 from .sections.network import Nodes, Router
 from .sections.switches import Switch
 from .sections.timeline import Step
-from .source import Mapping, Node, Scalar, closest, node_at, path_of, to_data, without
+from .source import Mapping, Node, Scalar, closest, node_at, path_of, put, to_data, without
 from .values import split_vlan
 
 _MAX_ROUNDS = 12
@@ -186,38 +186,18 @@ def _repair(tree: Mapping, loc: Path, kind: str) -> _Repair:
 
 
 def _repaired(tree: Mapping, repair: _Repair) -> Mapping:
-    try:
-        rest = (
-            without(tree, repair.path) if repair.put is None else _with_entry(tree, repair.path, repair.put)
-        )
-    except KeyError, IndexError:  # already removed with an enclosing part
+    if repair.put is None:
+        try:
+            rest = without(tree, repair.path)
+        except KeyError, IndexError:  # already removed with an enclosing part
+            return tree
+        assert isinstance(rest, Mapping)
+        return rest
+    parent = node_at(tree, *repair.path)
+    if not isinstance(parent, Mapping):
         return tree
-    if not isinstance(rest, Mapping):
-        raise AssertionError("expected the transformed tree to be a mapping")
-    return rest
-
-
-def _with_entry(node: Node, path: Path, put: tuple[str, str]) -> Node:
-    """Return the tree with an entry added to the mapping at ``path``.
-
-    Raises KeyError if there is no mapping at that path.
-    """
-    if path and isinstance(node, Mapping):
-        entries = tuple(
-            (key, _with_entry(value, path[1:], put) if key.text == path[0] else value)
-            for key, value in node.entries
-        )
-        return Mapping(entries=entries, where=node.where)
-    if path and not isinstance(node, Scalar) and isinstance(path[0], int) and not isinstance(node, Mapping):
-        items = (
-            _with_entry(item, path[1:], put) if index == path[0] else item
-            for index, item in enumerate(node.items)
-        )
-        return type(node)(items=tuple(items), where=node.where)
-    if path or not isinstance(node, Mapping):
-        raise KeyError(path)
-    key, value = (Scalar(value=text, text=text, where=node.where) for text in put)
-    return Mapping(entries=(*node.entries, (key, value)), where=node.where)
+    key, text = repair.put
+    return put(tree, (*repair.path, key), Scalar(value=text, text=text, where=parent.where))
 
 
 def find_validation_gaps(tree: Mapping) -> ValidationGaps:

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from _mcast.scenario.source import Mapping, Node, Scalar, Sequence, read
+from _mcast.scenario.source import Mapping, Node, Scalar, Sequence, entries_of, node_at, read
+from .file_names import SUFFIX
 
 CAUSES = {
     "querier-missing": "Missing querier",
@@ -34,8 +35,6 @@ CAUSES = {
 }
 """The headings for the folders of ``scenarios/``, in page order. Other folders follow alphabetically."""
 
-_SUFFIX = ".scenario.yaml"
-
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CatalogueEntry:
@@ -52,7 +51,7 @@ class CatalogueEntry:
     @property
     def name(self) -> str:
         """The file name without its suffix."""
-        return self.path.name.removesuffix(_SUFFIX)
+        return self.path.name.removesuffix(SUFFIX)
 
     @property
     def title(self) -> str:
@@ -65,12 +64,9 @@ class CatalogueEntry:
 
     def variant_texts(self) -> Iterator[str]:
         """Yield the name and the description of each variant."""
-        variants = self.tree.get("variants")
-        if not isinstance(variants, Mapping):
-            return
-        for name, variant in variants.entries:
-            yield name.text
-            yield from _texts(variant.get("about") if isinstance(variant, Mapping) else None)
+        for name, variant in entries_of(self.tree, "variants").items():
+            yield name
+            yield from _texts(node_at(variant, "about"))
 
     @property
     def cause(self) -> str:
@@ -80,7 +76,7 @@ class CatalogueEntry:
 
 def read_catalogue(folder: Path) -> list[CatalogueEntry]:
     """Read all scenario files under ``folder``, whose subfolders are the causes, in page order."""
-    return sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{_SUFFIX}")), key=_order)
+    return sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{SUFFIX}")), key=_order)
 
 
 def group_by_symptom(entries: Iterable[CatalogueEntry]) -> dict[str, list[CatalogueEntry]]:

@@ -6,7 +6,7 @@ The copied commands and files keep their file positions, so later errors point i
 from collections.abc import Iterator
 
 from ..errors import Problem
-from .source import Mapping, Node, Scalar, Sequence, closest, merge, node_at, put
+from .source import Mapping, Node, Scalar, Sequence, closest, entries_of, items_of, merge, node_at, put
 
 
 def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:
@@ -14,24 +14,21 @@ def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:
 
     Unknown names are appended to ``problems``. Values of the wrong type remain for validation to report.
     """
-    expanded: Node = tree
-    states = dict(_children(tree.get("linux_states")))
+    expanded = tree
+    states = entries_of(tree, "linux_states")
     for path, owner in _owners(tree):
         section = node_at(owner, "linux")
         if isinstance(section, Mapping) and (named := _named_states(section, states, problems)) is not None:
             expanded = put(expanded, (*path, "linux"), _combine(named, section))
-    if not isinstance(expanded, Mapping):
-        raise AssertionError("expected the transformed tree to be a mapping")
     return expanded
 
 
 def _owners(tree: Mapping) -> Iterator[tuple[tuple[str | int, ...], Node]]:
     """Yield each node, router and timeline step with its path."""
     for kind in ("nodes", "routers"):
-        for name, device in _children(node_at(tree.get("network"), kind)):
+        for name, device in entries_of(tree, "network", kind).items():
             yield ("network", kind, name), device
-    timeline = tree.get("timeline")
-    for index, step in enumerate(timeline.items if isinstance(timeline, Sequence) else ()):
+    for index, step in enumerate(items_of(tree, "timeline")):
         yield ("timeline", index), step
 
 
@@ -60,8 +57,7 @@ def _combine(states: list[Node], section: Mapping) -> Mapping:
     commands: list[Node] = []
     files: Node = Mapping(entries=(), where=reference.where)
     for part in (*states, section):
-        if isinstance(listed := node_at(part, "commands"), Sequence):
-            commands += listed.items
+        commands += items_of(part, "commands")
         if isinstance(given := node_at(part, "files"), Mapping):
             files = merge(files, given)
     combined = {"commands": Sequence(items=tuple(commands), where=reference.where), "files": files}
@@ -69,7 +65,3 @@ def _combine(states: list[Node], section: Mapping) -> Mapping:
         key, own = entries.get(name, (Scalar(value=name, text=name, where=reference.where), value))
         entries[name] = key, value if type(own) is type(value) else own
     return Mapping(entries=tuple(entries.values()), where=section.where)
-
-
-def _children(node: Node | None) -> list[tuple[str, Node]]:
-    return [(key.text, value) for key, value in node.entries] if isinstance(node, Mapping) else []

@@ -46,11 +46,11 @@ def edit_network(tree: Mapping, problems: list[Problem]) -> Mapping:
     network = tree.get("network")
     if not isinstance(network, Mapping):
         return tree
-    edited: Node = _edit_links(network, problems)
+    edited = _edit_links(network, problems)
     for section in ("switches", "bridges", "routers", "nodes"):
         if isinstance(devices := network.get(section), Mapping):
             edited = put(edited, (section,), map_values(devices, lambda _, d: _edit_device(d, problems)))
-    return _with_value(tree, "network", edited)
+    return put(tree, ("network",), edited)
 
 
 def _edit_links(network: Mapping, problems: list[Problem]) -> Mapping:
@@ -58,7 +58,7 @@ def _edit_links(network: Mapping, problems: list[Problem]) -> Mapping:
         case Sequence(items=(Scalar() as layout, edit, *_)) if is_edit(edit):
             message = f'the links of the layout "{layout.text}" cannot be edited; list all links instead'
             problems.append(edit.where.problem(message))
-            return _with_value(network, "links", layout)
+            return put(network, ("links",), layout)
         case _:
             return _edit_key(network, "links", _LINKS, problems)
 
@@ -69,10 +69,10 @@ def _edit_device(device: Node, problems: list[Problem]) -> Node:
     if isinstance(acls := device.get("acls"), Mapping):
         for name, _ in acls.entries:
             acls = _edit_key(acls, name.text, _ACL_ENTRIES, problems)
-        device = _with_value(device, "acls", acls)
+        device = put(device, ("acls",), acls)
     for key in ("firewall", "forward_firewall"):
         if isinstance(firewall := device.get(key), Mapping):
-            device = _with_value(device, key, _edit_firewall(firewall, problems))
+            device = put(device, (key,), _edit_firewall(firewall, problems))
     return device
 
 
@@ -101,7 +101,7 @@ def _edit_key(parent: Mapping, key: str, kind: _ListKind, problems: list[Problem
             _apply(item, items, kind)
         except _EditError as error:
             problems.append(item.where.problem(str(error)))
-    return _with_value(parent, key, replace(written, items=tuple(items)))
+    return put(parent, (key,), replace(written, items=tuple(items)))
 
 
 def _apply(edit: Mapping, items: list[Node], kind: _ListKind) -> None:
@@ -122,12 +122,6 @@ def _apply(edit: Mapping, items: list[Node], kind: _ListKind) -> None:
     index = counts.index(1)
     edited = kind.rewrite(items[index], old, edit.get("with"))
     items[index : index + 1] = [] if edited is None else [edited]
-
-
-def _with_value(parent: Mapping, key: str, value: Node) -> Mapping:
-    changed = put(parent, (key,), value)
-    assert isinstance(changed, Mapping)
-    return changed
 
 
 def _step_name(step: Node) -> str:

@@ -9,7 +9,7 @@ from ..errors import Problem, ScenarioError
 from . import validation_errors
 from .loader import LoadedVariant
 from .sections.network import Network
-from .source import FilePosition, Mapping, Node, Sequence, merge, node_at, put, to_data
+from .source import FilePosition, Mapping, Node, Sequence, entries_of, merge, node_at, put, to_data
 from .vlans import with_vlans_as_mappings
 
 
@@ -29,11 +29,7 @@ def network_tree(variant: LoadedVariant) -> Node:
 
 def step_tree(variant: LoadedVariant, index: int) -> Mapping:
     """Return the YAML tree of the changes in the ``configure`` step with the given index."""
-    timeline = variant.tree.get("timeline")
-    assert isinstance(timeline, Sequence)
-    step = timeline.items[index]
-    assert isinstance(step, Mapping)
-    changes = step.get("configure")
+    changes = node_at(variant.tree, "timeline", index, "configure")
     assert changes is not None
     changes = with_vlans_as_mappings(changes, replaces=False)
     assert isinstance(changes, Mapping)
@@ -52,7 +48,6 @@ def with_network(variant: LoadedVariant, network: Node) -> LoadedVariant:
     except ValidationError as error:
         raise ScenarioError(validation_errors.problems(error, network, Network)) from None
     tree = put(variant.tree, ("network",), network)
-    assert isinstance(tree, Mapping)
     return replace(variant, scenario=variant.scenario.model_copy(update={"network": validated}), tree=tree)
 
 
@@ -83,10 +78,7 @@ def changed_values(
     if before is after:
         return
     present = [node for node in (before, after) if node is not None]
-    keys: dict[str, None] = {}
-    for node in present:
-        if isinstance(node, Mapping):
-            keys.update(dict.fromkeys(key.text for key, _ in node.entries))
+    keys = entries_of(before) | entries_of(after)
     if keys and all(isinstance(node, Mapping) for node in present):
         for name in keys:
             yield from changed_values(node_at(before, name), node_at(after, name), (*path, name))

@@ -9,7 +9,7 @@ from ipaddress import ip_address
 
 from ..errors import Problem
 from .sections.network import MAX_NODES
-from .source import Mapping, Node, Scalar, merge, put
+from .source import Mapping, Node, Scalar, merge, node_at, put
 from .values import parse_count
 
 _NODES = ("network", "nodes")
@@ -27,7 +27,7 @@ def keep_deletions(merged: Mapping, base: Node | None, change: Node | None) -> M
             and isinstance(entry, Mapping)
             and _without_nulls(entry) != entry
         ):
-            merged = _put(merged, (*_NODES, name), entry)
+            merged = put(merged, (*_NODES, name), entry)
     return merged
 
 
@@ -45,9 +45,10 @@ def split_changed_groups(tree: Mapping, problems: list[Problem]) -> Mapping:
         problem = f"the groups in which a node differs have {total} nodes"
         largest, _ = entries[max(counts, key=counts.__getitem__)]
         problems.append(largest.where.problem(f"{problem}, but the maximum is {_MAX_SPLIT_NODES}"))
-        return _put(tree, _NODES, Mapping(entries=(), where=largest.where))
+        return put(tree, _NODES, Mapping(entries=(), where=largest.where))
     for name, count in counts.items():
         key, group = entries[name]
+        assert isinstance(group, Mapping)
         members[name] = list(_split(key, group, count, changes))
     for group_members in list(members.values()):
         members.update({key.text: [] for key, _ in group_members if key.text in changes})
@@ -59,10 +60,10 @@ def split_changed_groups(tree: Mapping, problems: list[Problem]) -> Mapping:
     result: list[_Entry] = []
     for name, entry in entries.items():
         result += members.get(name, [entry])
-    return _put(tree, _NODES, Mapping(entries=tuple(result), where=result[0][0].where))
+    return put(tree, _NODES, Mapping(entries=tuple(result), where=result[0][0].where))
 
 
-def _split(key: Scalar, group: Node, count: int, changes: dict[str, _Entry]) -> Iterator[_Entry]:
+def _split(key: Scalar, group: Mapping, count: int, changes: dict[str, _Entry]) -> Iterator[_Entry]:
     shared = put(put(group, ("count",), replace(key, value=None)), ("member_of",), key)
     for index in range(count):
         name = f"{key.text}{index + 1}"
@@ -101,7 +102,7 @@ def _number(name: str, group: str) -> int:
 
 def _count(entry: Node) -> int:
     """Return the size of a group, or 0 if the entry has no valid count."""
-    written = entry.get("count") if isinstance(entry, Mapping) else None
+    written = node_at(entry, "count")
     try:
         count = parse_count(written.value) if isinstance(written, Scalar) else 0
     except ValueError:
@@ -114,15 +115,9 @@ def _is_single(entry: Node) -> bool:
 
 
 def _entries(network: Node | None) -> dict[str, _Entry]:
-    nodes = network.get("nodes") if isinstance(network, Mapping) else None
+    nodes = node_at(network, "nodes")
     return {key.text: (key, value) for key, value in nodes.entries} if isinstance(nodes, Mapping) else {}
 
 
 def _without_nulls(entry: Node) -> Node:
     return merge(Mapping(entries=(), where=entry.where), entry)
-
-
-def _put(tree: Mapping, path: tuple[str, ...], value: Node) -> Mapping:
-    changed = put(tree, path, value)
-    assert isinstance(changed, Mapping)
-    return changed

@@ -14,7 +14,7 @@ from multicast_harness import shipped
 from ..errors import Problem, ScenarioError
 from . import validation_errors
 from .model import Topology
-from .source import Mapping, Node, Scalar, ScalarValue, closest, read, substitute, to_data
+from .source import Mapping, Node, Scalar, ScalarValue, closest, node_at, read, substitute, to_data
 
 SUFFIX = ".topology.yaml"
 
@@ -45,7 +45,7 @@ def network(node: Node, scenario: Path) -> Mapping:
     except ValidationError as error:
         raise ScenarioError(validation_errors.problems(error, tree, Topology)) from error
     values = _values(use, topology, path)
-    place = tree.get("network") if isinstance(tree, Mapping) else None
+    place = node_at(tree, "network")
     filled = None if place is None else substitute(place, values)
     if not isinstance(filled, Mapping):
         raise AssertionError("expected the validated topology to contain a network mapping")

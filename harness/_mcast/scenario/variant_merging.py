@@ -10,7 +10,20 @@ from .error_recovery import ValidationGaps, gaps_from_removal
 from .list_edits import edit_timeline
 from .model import Variant, VariantRole
 from .node_groups import keep_deletions
-from .source import APPENDED, Mapping, Node, Scalar, Sequence, closest, merge, path_of, put, to_data
+from .source import (
+    APPENDED,
+    Mapping,
+    Node,
+    Scalar,
+    Sequence,
+    closest,
+    is_null,
+    merge,
+    node_at,
+    path_of,
+    put,
+    to_data,
+)
 from .vlans import map_values, with_vlans_as_mappings
 
 BASE = "base"
@@ -37,15 +50,13 @@ def merge_variants(tree: Mapping, problems: list[Problem]) -> list[MergedVariant
     """Merge each variant over the base scenario, or over the fault that it fixes."""
     base = without_keys(tree, frozenset({"variants"}))
     variants = tree.get("variants")
-    if variants is None or (isinstance(variants, Scalar) and variants.value is None):
+    if variants is None or is_null(variants) or (isinstance(variants, Mapping) and not variants.entries):
         return [_with_edited_timeline(MergedVariant(name=BASE, tree=base), problems)]
     if not isinstance(variants, Mapping):
         problems.append(
             variants.where.problem('"variants" must be a mapping from each variant\'s name to its changes')
         )
         return [MergedVariant(name=BASE, tree=base, doubts=_all_section_gaps(base))]
-    if not variants.entries:
-        return [_with_edited_timeline(MergedVariant(name=BASE, tree=base), problems)]
     merged: dict[str, MergedVariant] = {}
     for key, change in variants.entries:
         problems.extend(_name_errors(key))
@@ -78,9 +89,7 @@ def _keep_base_steps(tree: Mapping, base: Mapping) -> Mapping:
     is_fix = isinstance(role, Scalar) and role.value == VariantRole.FIX
     if not is_fix or not isinstance(steps, Sequence) or tree.get("timeline") is not None:
         return tree
-    restored = put(tree, ("timeline",), steps)
-    assert isinstance(restored, Mapping)
-    return restored
+    return put(tree, ("timeline",), steps)
 
 
 def _merged_onto_fault(
@@ -102,7 +111,7 @@ def _merged_onto_fault(
         inherited = merge_over(base, without_keys(fault.change, _NOT_INHERITED))
     role = replace(target, value=VariantRole.FIX.value, text=VariantRole.FIX.value)
     tree = merge_over(inherited, put(change, ("role",), role))
-    if _is_null(change.get("timeline")):
+    if is_null(change.get("timeline")):
         tree = _keep_base_steps(tree, base)
     doubts = variant.doubts
     if fault.doubts is not None:
@@ -129,11 +138,10 @@ def _find_link_error(fix: Mapping, target: Scalar, variants: dict[str, MergedVar
 
 def merge_over(base: Mapping, change: Node) -> Mapping:
     """Merge a variant's entry over the YAML tree of a scenario."""
-    result = merge(base, _normalise(change), append=APPENDED)
+    result = merge(base, map_values(change, _long_form), append=APPENDED)
     if not isinstance(result, Mapping):
         raise AssertionError("expected the result of merging two mappings to be a mapping")
-    network = change.get("network") if isinstance(change, Mapping) else None
-    return keep_deletions(result, base.get("network"), network)
+    return keep_deletions(result, base.get("network"), node_at(change, "network"))
 
 
 def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> ValidationGaps:
@@ -174,11 +182,11 @@ def _validate_change(change: Node, problems: list[Problem]) -> tuple[Node, tuple
     Return the variant without its invalid keys, and the names of those keys. A key is invalid if it is
     unknown or its value has the wrong type. For a valid variant, None is returned in place of the names.
     """
-    if isinstance(change, Scalar) and change.value is None:
+    if is_null(change):
         return change, None
     present = change
     if isinstance(change, Mapping):  # a null deletes the base's value, whatever its type
-        nulls = {k.text for k, v in change.entries if isinstance(v, Scalar) and v.value is None}
+        nulls = {k.text for k, v in change.entries if is_null(v)}
         present = without_keys(change, frozenset(nulls & set(Variant.model_fields)))
     try:
         _VARIANTS.validate_python(to_data(present))
@@ -192,14 +200,10 @@ def _validate_change(change: Node, problems: list[Problem]) -> tuple[Node, tuple
     return change, None
 
 
-def _normalise(node: Node) -> Node:
-    """Expand the shorthand for the topology and for VLAN lists to mappings, in a scenario or variant."""
-    return map_values(node, _long_form)
-
-
 def _long_form(key: str, value: Node) -> Node:
+    """Expand the shorthand for the topology and for VLAN lists to mappings, in a scenario or variant."""
     match key:
-        case "topology" if not _is_null(value):
+        case "topology" if not is_null(value):
             return topology.use_as_mapping(value)
         case "network":
             return with_vlans_as_mappings(value)
@@ -207,14 +211,7 @@ def _long_form(key: str, value: Node) -> Node:
             return value
 
 
-def _is_null(node: Node | None) -> bool:
-    return isinstance(node, Scalar) and node.value is None
-
-
 def without_keys(tree: Mapping, names: frozenset[str]) -> Mapping:
     """Return the YAML tree without the given top-level keys, and with topology shorthand expanded."""
-    normal = _normalise(tree)
-    if not isinstance(normal, Mapping):
-        raise AssertionError("expected the transformed tree to be a mapping")
-    entries = tuple((key, value) for key, value in normal.entries if key.text not in names)
-    return Mapping(entries=entries, where=tree.where)
+    kept = ((key, _long_form(key.text, value)) for key, value in tree.entries if key.text not in names)
+    return Mapping(entries=tuple(kept), where=tree.where)

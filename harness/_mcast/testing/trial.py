@@ -15,7 +15,7 @@ from ..errors import HarnessError
 from ..plan.types.fencing import FencingKind, FencingPolicy
 from ..plan.types.model import Plan
 from ..scenario.loader import LoadedVariant, load, revise_variant
-from ..scenario.source import Data, Mapping, parse, put
+from ..scenario.source import Data, parse, put
 from ..scenario.variant_merging import BASE
 
 Edit = tuple[tuple[str | int, ...], Data]
@@ -111,7 +111,5 @@ def edited(variant: LoadedVariant, edits: Iterable[Edit]) -> LoadedVariant:
     """Return a variant with new values and an expanded topology. Raises ScenarioError if it is invalid."""
     tree = variant.tree
     for loc, value in ((("topology",), None), *edits):
-        changed = put(tree, loc, parse(f"value: {json.dumps(value)}", GENERATED).get("value"))  # type: ignore[union-attr, arg-type]
-        assert isinstance(changed, Mapping)
-        tree = changed
+        tree = put(tree, loc, parse(f"value: {json.dumps(value)}", GENERATED).get("value"))  # type: ignore[union-attr, arg-type]
     return revise_variant(variant, early=lambda _: tree, late=lambda same: same)

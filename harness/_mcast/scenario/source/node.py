@@ -75,6 +75,23 @@ class Sequence:
 Node = Scalar | Mapping | Sequence
 
 
+def is_null(node: Node | None) -> bool:
+    """Return whether a node is an explicit null."""
+    return isinstance(node, Scalar) and node.value is None
+
+
+def entries_of(node: Node | None, *path: str) -> dict[str, Node]:
+    """Return the values of the mapping at a path by key, or no values if there is no such mapping."""
+    found = node_at(node, *path)
+    return {key.text: value for key, value in found.entries} if isinstance(found, Mapping) else {}
+
+
+def items_of(node: Node | None, *path: str) -> tuple[Node, ...]:
+    """Return the items of the list at a path, or no items if there is no such list."""
+    found = node_at(node, *path)
+    return found.items if isinstance(found, Sequence) else ()
+
+
 def to_data(node: Node) -> Data:
     """Convert a tree to plain dicts, lists and scalars, discarding positions."""
     match node:

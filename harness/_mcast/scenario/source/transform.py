@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import assert_never
 
 from _mcast.errors import Problem, ScenarioError
-from .node import Mapping, Node, Scalar, ScalarValue, Sequence
+from .node import Mapping, Node, Scalar, ScalarValue, Sequence, is_null
 from .suggestions import closest
 
 APPENDED = frozenset({"timeline", "expect", "accept"})
@@ -28,7 +28,7 @@ def merge(base: Node, change: Node, *, append: frozenset[str] = APPENDED) -> Nod
     ``append`` is appended to the base's list, and so is any list that starts with an edit. Any other value
     replaces the base's value. If ``change`` itself is null, ``base`` is returned unchanged.
     """
-    if isinstance(change, Scalar) and change.value is None:
+    if is_null(change):
         return base
     return _merge(base, change, append)
 
@@ -49,7 +49,7 @@ def _merge(base: Node | None, change: Node, append: frozenset[str]) -> Node:
         entries = {key.text: (key, value) for key, value in base.entries}
     for key, value in change.entries:
         old = entries.get(key.text)
-        if isinstance(value, Scalar) and value.value is None:
+        if is_null(value):
             entries.pop(key.text, None)
         elif key.text in append and old and isinstance(old[1], Sequence) and isinstance(value, Sequence):
             joined = Sequence(items=old[1].items + value.items, where=old[1].where)
@@ -61,18 +61,22 @@ def _merge(base: Node | None, change: Node, append: frozenset[str]) -> Node:
     return replace(base if isinstance(base, Mapping) else change, entries=tuple(entries.values()))
 
 
-def put(node: Node, path: AnySequence[str | int], value: Node) -> Node:
-    """Return a copy of the tree with ``value`` at ``path``, creating missing mappings along the way.
+def put(node: Mapping, path: AnySequence[str | int], value: Node) -> Mapping:
+    """Return a copy of a mapping with ``value`` at ``path``, creating missing mappings along the way.
 
     As in a merge, a null deletes the key. A scalar along the path is replaced by a mapping. Raises IndexError
     if a list index is out of range, and KeyError if a list is indexed by a key.
     """
+    return _put_key(node, str(path[0]), path[1:], value)
+
+
+def _put(node: Node, path: AnySequence[str | int], value: Node) -> Node:
     if not path:
         return value
     part, rest = path[0], path[1:]
     match node, part:
         case Sequence(), int():
-            items = (*node.items[:part], put(node.items[part], rest, value), *node.items[part + 1 :])
+            items = (*node.items[:part], _put(node.items[part], rest, value), *node.items[part + 1 :])
             return Sequence(items=items, where=node.where)
         case Sequence(), _:
             raise KeyError(part)
@@ -80,15 +84,15 @@ def put(node: Node, path: AnySequence[str | int], value: Node) -> Node:
             return _put_key(node, str(part), rest, value)
 
 
-def _put_key(node: Node, name: str, rest: AnySequence[str | int], value: Node) -> Node:
+def _put_key(node: Node, name: str, rest: AnySequence[str | int], value: Node) -> Mapping:
     old = node if isinstance(node, Mapping) else Mapping(entries=(), where=value.where)
-    if not rest and isinstance(value, Scalar) and value.value is None:
+    if not rest and is_null(value):
         kept = tuple((key, child) for key, child in old.entries if key.text != name)
         return replace(old, entries=kept)
     below = old.get(name) or Mapping(entries=(), where=value.where)
     entries = {key.text: (key, child) for key, child in old.entries}
     key = old.key(name) or Scalar(value=name, text=name, where=value.where)
-    entries[name] = (key, put(below, rest, value))
+    entries[name] = (key, _put(below, rest, value))
     return replace(old, entries=tuple(entries.values()))
 
 

@@ -62,9 +62,7 @@ class Axis:
         except paths.PathError as error:
             raise VaryError((f"{OPTION} {self.text}: {error}",)) from error
         for loc in found:
-            changed = put(tree, loc, value.node)
-            assert isinstance(changed, Mapping)
-            tree = changed
+            tree = put(tree, loc, value.node)
         return tree
 
 

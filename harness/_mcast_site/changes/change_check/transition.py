@@ -327,9 +327,7 @@ def _with_test_stream(variant: LoadedVariant, *, group: str, duration_s: float) 
 
     def override(tree: Mapping) -> Mapping:
         for place, text in yaml_by_place.items():
-            changed = put(tree, place, parse(text, Path("the rollout")))
-            assert isinstance(changed, Mapping)
-            tree = changed
+            tree = put(tree, place, parse(text, Path("the rollout")))
         return tree
 
     return revise_variant(variant, early=lambda tree: tree, late=override)

@@ -230,20 +230,15 @@ def apply_changes(
 
     def late(tree: Mapping) -> Mapping:
         for place, text in _changes(chosen):
-            tree = _mapping(put(tree, place, parse(text, Path("a change"))))
+            tree = put(tree, place, parse(text, Path("a change")))
         if expect is not None:
             is_longer = (expect.scenario.duration or 0) > (variant.scenario.duration or math.inf)
             for key in ("expect", "role", "duration") if is_longer else ("expect", "role"):
                 if (node := expect.tree.get(key)) is not None:
-                    tree = _mapping(put(tree, (key,), node))
+                    tree = put(tree, (key,), node)
         return tree
 
     return revise_variant(variant, early=lambda tree: tree, late=late)
-
-
-def _mapping(node: object) -> Mapping:
-    assert isinstance(node, Mapping)
-    return node
 
 
 def _changes(chosen: Sequence[CandidateChange]) -> Iterator[Change]:
