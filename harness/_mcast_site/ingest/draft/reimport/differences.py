@@ -27,8 +27,10 @@ _LACKS_CLUSTER = "the input has a cluster, but the traffic of the scenario does 
 _UNSET = "nothing"
 
 
-def mapping(value: Any) -> Data:
-    """Return ``value`` if it is a mapping, and an empty mapping otherwise."""
+def mapping(value: Any, *path: Any) -> Data:
+    """Return the mapping at a path of keys in a value, or an empty mapping if there is none."""
+    for key in path:
+        value = mapping(value).get(key)
     return value if isinstance(value, Mapping) else {}
 
 
@@ -49,7 +51,7 @@ def link_ends(link: Any) -> frozenset[str]:
 
 def attached_to(device: Any) -> frozenset[str]:
     """Return the switches to which a node or a bond is connected directly."""
-    interfaces = [device, *mapping(mapping(device).get("nics")).values()]
+    interfaces = [device, *mapping(device, "nics").values()]
     places = [place for interface in interfaces for place in (interface, mapping(interface).get("bond"))]
     return frozenset(switch_of(end) for place in places for end in items(mapping(place).get("on")))
 
@@ -60,7 +62,7 @@ def nodes_of(network: Data) -> dict[str, Data]:
     A node definition with a ``count`` is expanded into individual nodes.
     """
     found: dict[str, Data] = {}
-    for name, node in mapping(network.get("nodes")).items():
+    for name, node in mapping(network, "nodes").items():
         count = mapping(node).get("count")
         names = [f"{name}{n}" for n in range(1, min(count, 5000) + 1)] if isinstance(count, int) else [name]
         found |= dict.fromkeys(names, mapping(node))
@@ -80,7 +82,7 @@ def access_switches(network: Data, node: Data) -> frozenset[str]:
     """Return the physical switches to which a node is connected, directly or through its own bridge."""
     found: set[str] = set()
     for name in attached_to(node):
-        switch = mapping(mapping(network.get("switches")).get(name))
+        switch = mapping(network, "switches", name)
         uplinks = {
             end for link in items(network.get("links")) if name in link_ends(link) for end in link_ends(link)
         }
@@ -99,12 +101,12 @@ def differences(scenario: Data, draft: Draft, with_rules: Collection[str] = ()) 
     The result has one entry for each link, node or other item that the imported files specify. Items that
     agree map to an empty string. ``with_rules`` names the nodes whose firewall rules were imported.
     """
-    network = mapping(scenario.get("network"))
+    network = mapping(scenario, "network")
     found = dict(_links(network, draft)) | dict(_nodes(network, draft, with_rules))
     for switch in draft.switches:
-        written = mapping(mapping(network.get("switches")).get(switch.name))
+        written = mapping(network, "switches", switch.name)
         if written and switch.bond and not _is_guess(switch):
-            found[f"bond of {switch.name}"] = _compare(mapping(written.get("bond")), switch.bond)
+            found[f"bond of {switch.name}"] = _compare(mapping(written, "bond"), switch.bond)
     if draft.cluster:
         found[_CLUSTER] = _cluster(scenario, draft.cluster)
         found["message size"] = _message_size(scenario, draft.message_size)
@@ -137,7 +139,7 @@ def _nodes(network: Data, draft: Draft, with_rules: Collection[str]) -> Iterator
                 _compare({"address": addresses_of(written)[0]}, {"address": address}),
             )
         if node.name in with_rules:
-            is_same = _rules(mapping(written.get("firewall"))) == _rules(node.firewall)
+            is_same = _rules(mapping(written, "firewall")) == _rules(node.firewall)
             subject, reason = firewall_difference(node)
             yield subject, "" if is_same else reason
 
@@ -147,13 +149,13 @@ def addresses_of(node: Data) -> list[str]:
 
     An address that is assigned automatically is an empty string.
     """
-    interfaces = map(mapping, mapping(node.get("nics")).values()) if "nics" in node else (node,)
+    interfaces = map(mapping, mapping(node, "nics").values()) if "nics" in node else (node,)
     return [str(interface.get("address", "")).partition("/")[0] for interface in interfaces]
 
 
 def _interfaces(written: Data, node: DraftNode, draft: Draft) -> Iterator[tuple[str, str]]:
     """Compare the interfaces of a multihomed node with the scenario, matching them by address."""
-    entries = mapping(written.get("nics")).values() if "nics" in written else (written,)
+    entries = mapping(written, "nics").values() if "nics" in written else (written,)
     by_address = dict(zip(addresses_of(written), map(mapping, entries), strict=True))
     for nic in node.interfaces:
         subject, own = f"interface {nic.nic} of {node.name}", by_address.get(nic.address)
@@ -211,7 +213,7 @@ def _placement(network: Data, written: Data, node: DraftNode, places: frozenset[
     vlans = {str(end).rpartition(".")[2] for end in items(written.get("on"))}
     if "vlan" not in written and vlans == {str(expected["vlan"])}:
         del expected["vlan"]  # written as "on: sw1.44"
-    return _compare(written, expected) or _compare(mapping(written.get("bond")), node.bond)
+    return _compare(written, expected) or _compare(mapping(written, "bond"), node.bond)
 
 
 def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
@@ -221,7 +223,7 @@ def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
     drafted: dict[frozenset[str], list[DraftLink]] = {}
     for new in draft.links:
         drafted.setdefault(frozenset(new.between), []).append(new)
-    known = mapping(network.get("switches")).keys()
+    known = mapping(network, "switches").keys()
     read = {switch.name for switch in draft.switches if switch.is_read}
     is_complete = all(link.why for link in draft.links)
     for ends in {**drafted, **written}:
@@ -268,11 +270,11 @@ def _link(written: Any, link: DraftLink) -> str:
 
 def has_cluster(scenario: Data) -> bool:
     """Return whether the traffic of a scenario includes a corosync ring."""
-    return any("corosync" in mapping(traffic) for traffic in mapping(scenario.get("traffic")).values())
+    return any("corosync" in mapping(traffic) for traffic in mapping(scenario, "traffic").values())
 
 
 def _message_size(scenario: Data, needed: int | None) -> str:
-    rings = (ring for ring in map(mapping, mapping(scenario.get("traffic")).values()) if "corosync" in ring)
+    rings = (ring for ring in map(mapping, mapping(scenario, "traffic").values()) if "corosync" in ring)
     sizes = [ring.get("size") for ring in rings]
     if needed is None or not sizes or any(isinstance(size, int) and size >= needed for size in sizes):
         return ""
@@ -289,7 +291,7 @@ def _cluster(scenario: Data, cluster: str) -> str:
             for entry in entries
         )
         return _LACKS_CLUSTER if is_open else ""
-    configs = [mapping(traffic).get("config") for traffic in mapping(scenario.get("traffic")).values()]
+    configs = [mapping(traffic).get("config") for traffic in mapping(scenario, "traffic").values()]
     inline = [without_secrets(config) for config in configs if isinstance(config, str) and "\n" in config]
     imported = without_secrets(cluster)
     is_same = not inline or imported in inline

@@ -61,12 +61,12 @@ def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
     ``previous`` contains the digests that the previous import recorded, which are used to detect manual
     edits.
     """
-    network = mapping(scenario.get("network"))
+    network = mapping(scenario, "network")
     result = Rewired(network=dict(network), draft=draft)
     if draft.outline is None:
         return result
     subject = "ports of the switches"
-    has_ports = any("ports" in mapping(switch) for switch in mapping(network.get("switches")).values())
+    has_ports = any("ports" in mapping(switch) for switch in mapping(network, "switches").values())
     result.conflicts[subject] = ""
     if not has_ports and _NUMBERED_PORT.search(json.dumps(normalized(scenario), default=str)):
         result.draft = replace(draft.outline, switches=tuple(map(_without_ports, draft.outline.switches)))
@@ -77,7 +77,7 @@ def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
         return result
     drafted, outline = network_of(draft), network_of(draft.outline)
     for node in draft.nodes:
-        written = mapping(mapping(result.network.get("nodes")).get(node.name))
+        written = mapping(result.network, "nodes", node.name)
         if node.nics:
             continue  # differences in a node with several interfaces are reported instead
         is_same_place = access_switches(network, written) == access_switches(
@@ -116,13 +116,11 @@ def ends_in(network: Data) -> Iterator[tuple[str, Any]]:
 
     Each endpoint is paired with the ``vlan`` setting of the link or device that specifies the endpoint.
     """
-    hosts = (*nodes_of(network).values(), *map(mapping, mapping(network.get("routers")).values()))
-    nics = (mapping(nic) for host in hosts for nic in mapping(host.get("nics")).values())
-    switches = (
-        mapping(item) for key in ("switches", "bridges") for item in mapping(network.get(key)).values()
-    )
+    hosts = (*nodes_of(network).values(), *map(mapping, mapping(network, "routers").values()))
+    nics = (mapping(nic) for host in hosts for nic in mapping(host, "nics").values())
+    switches = (mapping(item) for key in ("switches", "bridges") for item in mapping(network, key).values())
     for device in (*hosts, *nics, *switches):
-        for end in (*items(device.get("on")), *items(mapping(device.get("bond")).get("on"))):
+        for end in (*items(device.get("on")), *items(mapping(device, "bond").get("on"))):
             yield str(end), device.get("vlan")
     for link in items(network.get("links")):
         yield from ((str(end), mapping(link).get("vlan")) for end in _wire(link)["between"])
@@ -135,8 +133,8 @@ def named_ports(ends: Iterator[str], network: Data) -> Iterator[tuple[str, str]]
     """
     for end in ends:
         switch, port = switch_of(end), end.partition(":")[2]
-        entry = mapping(mapping(network.get("switches")).get(switch))
-        is_numbered = re.fullmatch(r"p\d+", port) and port not in mapping(entry.get("ports"))
+        entry = mapping(network, "switches", switch)
+        is_numbered = re.fullmatch(r"p\d+", port) and port not in mapping(entry, "ports")
         if port and not is_numbered and entry.get("profile") not in HOST_BRIDGE_PROFILES:
             yield switch, port
 
@@ -159,25 +157,23 @@ def _bridge_of(network: Data, name: str) -> str:
     """Return the name of the host bridge to which a node is attached, or an empty string if the node is not
     on a host bridge.
     """
-    on = str(mapping(mapping(network.get("nodes")).get(name)).get("on"))
-    return (
-        on if mapping(mapping(network.get("switches")).get(on)).get("profile") in HOST_BRIDGE_PROFILES else ""
-    )
+    on = str(mapping(network, "nodes", name).get("on"))
+    return on if mapping(network, "switches", on).get("profile") in HOST_BRIDGE_PROFILES else ""
 
 
 def _host(network: Data, name: str) -> dict[str, Any]:
     """Return the connections of a node and its host bridge, normalised for comparison."""
-    node, bridge = mapping(mapping(network.get("nodes")).get(name)), _bridge_of(network, name)
+    node, bridge = mapping(network, "nodes", name), _bridge_of(network, name)
     return {
         "node": normalized({key: node[key] for key in _NODE_KEYS if key in node}),
-        "bond": normalized(mapping(mapping(mapping(network.get("switches")).get(bridge)).get("bond"))),
+        "bond": normalized(mapping(network, "switches", bridge, "bond")),
         "links": _wires(_uplinks(network, bridge)),
     }
 
 
 def _host_ends(host: Data) -> Iterator[str]:
     node = mapping(host["node"])
-    places = (node, mapping(node.get("bond")), mapping(host["bond"]))
+    places = (node, mapping(node, "bond"), mapping(host["bond"]))
     yield from (str(end) for place in places for end in items(place.get("on")))
     yield from (str(end) for link in host["links"] for end in link["between"])
 
@@ -202,11 +198,11 @@ def _switch_links(network: Data) -> dict[frozenset[str], list[Any]]:
 
     Links to host bridges are omitted.
     """
-    switches = mapping(network.get("switches"))
+    switches = mapping(network, "switches")
     found: dict[frozenset[str], list[Any]] = {}
     for link in items(network.get("links")):
         if not any(
-            mapping(switches.get(name)).get("profile") in HOST_BRIDGE_PROFILES for name in link_ends(link)
+            mapping(switches, name).get("profile") in HOST_BRIDGE_PROFILES for name in link_ends(link)
         ):
             found.setdefault(link_ends(link), []).append(link)
     return found
@@ -250,7 +246,7 @@ def _substitute(result: Rewired, old: list[Any], new: list[Any]) -> None:
 def _replace_host(result: Rewired, name: str, drafted: Data) -> None:
     network, new = result.network, drafted["nodes"][name]
     old_bridge, bridge = _bridge_of(network, name), _bridge_of(drafted, name)
-    nodes, switches = dict(mapping(network.get("nodes"))), dict(mapping(network.get("switches")))
+    nodes, switches = dict(mapping(network, "nodes")), dict(mapping(network, "switches"))
     if old_bridge not in {"", bridge} or (not old_bridge and bridge in switches):
         return  # the bridge may have other users, so the difference is reported instead
     _substitute(result, _uplinks(network, old_bridge), _uplinks(drafted, bridge))
@@ -277,7 +273,7 @@ def _add_sibling_bridges(result: Rewired, drafted: Data) -> None:
     uplink.
     """
     draft = result.draft
-    known = {*mapping(result.network.get("switches")), *(node.on for node in draft.nodes if not node.nics)}
+    known = {*mapping(result.network, "switches"), *(node.on for node in draft.nodes if not node.nics)}
     used = {end for end, _ in ends_in(result.network)}
     omitted: set[str] = set()
     for switch in draft.switches:
@@ -298,7 +294,7 @@ def _keep_bridge_in_outline(result: Rewired, name: str) -> None:
     """Keep a host bridge in the untagged form that earlier releases wrote, because the user has edited its
     connections.
     """
-    written = mapping(mapping(result.network.get("switches")).get(name))
+    written = mapping(result.network, "switches", name)
     draft = result.draft
     own = next((switch for switch in draft.switches if switch.name == name), None)
     if written.get("profile") not in HOST_BRIDGE_PROFILES or own is None or draft.outline is None:

@@ -145,7 +145,7 @@ class _Merge:
 
     def _moves_to_querier(self, path: _Path, old: Data, new: Data) -> bool:
         """Return whether the re-imported configuration adds a querier that uses the switch's own address."""
-        querier = mapping(new.get("querier"))
+        querier = mapping(new, "querier")
         is_new = not self._was_imported((*path, "querier"), querier)
         return is_new and "address" in querier and old.get("address") == querier["address"]
 

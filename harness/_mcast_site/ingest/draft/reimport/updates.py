@@ -70,7 +70,7 @@ def merge_draft(
     rewired = rewire(scenario, draft, record.get(RECORD_GROUP, set()))
     original, wiring = scenario, wiring_digests(draft, record.get(RECORD_GROUP, set()))
     scenario, network, draft = {**scenario, "network": rewired.network}, rewired.network, rewired.draft
-    old = mapping(network.get("switches"))
+    old = mapping(network, "switches")
     if not old:
         raise _error(
             file,
@@ -229,9 +229,9 @@ def read_node_vlans(before: str) -> set[int]:
     """Return the VLANs of a scenario's nodes, including VLANs that are set on the uplink of a host bridge."""
     network = _network(before)
     places = (*compare.nodes_of(network).values(), *map(mapping, items(network.get("links"))))
-    switches = mapping(network.get("switches"))
+    switches = mapping(network, "switches")
     named = named_ports((end for end, _ in ends_in({"nodes": network.get("nodes")})), network)
-    ports = (mapping(mapping(mapping(switches.get(switch)).get("ports")).get(port)) for switch, port in named)
+    ports = (mapping(switches, switch, "ports", port) for switch, port in named)
     return {place["vlan"] for place in (*places, *ports) if isinstance(place.get("vlan"), int)}
 
 
@@ -239,7 +239,7 @@ def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
     """Return a draft switch without the settings that conflict with the existing scenario's nodes
     and links.
     """
-    was = mapping(network.get("switches")).get(switch.name)
+    was = mapping(network, "switches").get(switch.name)
     switch = _without_addresses(switch, mapping(was), _node_addresses(network))
     settings = _with_referenced_parts(switch, mapping(was), network)
     return replace(switch, settings=restrict_to_devices(settings, _connections(network, switch)))
@@ -261,7 +261,7 @@ def _with_referenced_parts(switch: DraftSwitch, was: Data, network: Data) -> dic
             **{vlan: {"state": "suspended"} for vlan in sorted(deleted)},
         }
     if "mlag_peer" in was and "mlag_peer" not in settings:
-        numbers = {name: mapping(port).get("mlag") for name, port in mapping(was.get("ports")).items()}
+        numbers = {name: mapping(port).get("mlag") for name, port in mapping(was, "ports").items()}
         settings["mlag_peer"] = was["mlag_peer"]
         settings["ports"] = {
             name: {
@@ -275,7 +275,7 @@ def _with_referenced_parts(switch: DraftSwitch, was: Data, network: Data) -> dic
 
 def _connections(network: Data, switch: DraftSwitch) -> frozenset[str]:
     """Return the names of the devices connected to a switch in a scenario, and of the switch ports in use."""
-    ports = mapping(switch.settings.get("ports"))
+    ports = mapping(switch.settings, "ports")
     used = {end.partition(":")[2] for end, _ in ends_in(network) if compare.switch_of(end) == switch.name}
     names = (name for name, port in ports.items() if not used.isdisjoint((name, *items(port.get("members")))))
     own = ports if switch.settings["profile"] in HOST_BRIDGE_PROFILES else names
@@ -294,7 +294,7 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
     Two kinds of assumption can be corrected: guessed links, and generic traffic that was used in place of a
     cluster.
     """
-    network = mapping(scenario.get("network"))
+    network = mapping(scenario, "network")
     if assumption.code is AssumptionCode.GENERIC_TRAFFIC:
         return compare.has_cluster(scenario)
     if assumption.code is AssumptionCode.NODE_PLACEMENT:
@@ -320,7 +320,7 @@ def missing_entries(before: str, draft: Draft) -> Iterator[str]:
     if nodes:
         yield "  nodes:"
         yield from (line for node in nodes for line in node_lines(node))
-    known = mapping(network.get("switches"))
+    known = mapping(network, "switches")
     links = [link for link in draft.links if not known.keys() >= set(link.between)]
     if links:
         yield "  links:"
@@ -336,7 +336,7 @@ def without_existing_links(draft: Draft, text: str) -> Draft:
 def vlans_in(before: str) -> frozenset[int]:
     """Return the VLANs defined on the switches of a scenario."""
     found: set[int] = set()
-    for switch in mapping(_network(before).get("switches")).values():
+    for switch in mapping(_network(before), "switches").values():
         vlans = mapping(switch).get("vlans")
         numbers = vlans if isinstance(vlans, dict | list) else ()
         found.update(int(str(number)) for number in numbers if str(number).isdecimal())
@@ -351,7 +351,7 @@ def _node_addresses(network: Data) -> frozenset[str] | None:
 
 def _connected_devices(network: Data, switch: str) -> frozenset[str]:
     """Return the devices that a scenario connects to a switch."""
-    devices = {**compare.nodes_of(network), **mapping(network.get("switches"))}
+    devices = {**compare.nodes_of(network), **mapping(network, "switches")}
     found = {name for name, device in devices.items() if switch in compare.attached_to(device)}
     links = map(compare.link_ends, items(network.get("links")))
     return frozenset(found.union(*(ends - {switch} for ends in links if switch in ends)))
@@ -365,8 +365,8 @@ def _without_addresses(switch: DraftSwitch, was: Data, held: frozenset[str] | No
     vlans = switch.settings.get("vlans")
     if not isinstance(vlans, Mapping):
         return switch
-    old = [mapping(vlan) for vlan in mapping(was.get("vlans")).values()]
-    had = [place.get("address") for vlan in old for place in (vlan, mapping(vlan.get("querier")))]
+    old = [mapping(vlan) for vlan in mapping(was, "vlans").values()]
+    had = [place.get("address") for vlan in old for place in (vlan, mapping(vlan, "querier"))]
 
     def stays(key: str, value: ScenarioValue) -> bool:
         is_free = held is not None and str(value) not in held
@@ -392,4 +392,4 @@ def _scenario(text: str) -> Data:
 
 
 def _network(text: str) -> Data:
-    return mapping(_scenario(text).get("network"))
+    return mapping(_scenario(text), "network")
