@@ -41,7 +41,8 @@ class Runner:
         self._config = config
         part = config.stash.get(PART_KEY, None)
         self.parent = runs_folder(config) if part is None else part.folder
-        self._measured = None if part is not None else _measured(config)
+        file: Path | None = config.getoption("--harness-durations")
+        self._measured = DurationRecorder(file) if file is not None and part is None else None
         """The run durations measured in this session, or None in a sharded session.
 
         A shard reads stored durations but never updates them, so that all shards compute the same partition.
@@ -98,10 +99,3 @@ class Runner:
         self._runs.close()
         if self._measured is not None:
             self.problem = self._measured.close()
-
-
-def _measured(config: pytest.Config) -> DurationRecorder | None:
-    file: Path | None = config.getoption("--harness-durations")
-    if file is None:
-        return None
-    return DurationRecorder(file)

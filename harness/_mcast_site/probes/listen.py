@@ -14,7 +14,6 @@ import re
 import signal
 import sys
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from difflib import get_close_matches
 from ipaddress import ip_address
 from pathlib import Path
@@ -33,6 +32,7 @@ from ..diagnosis.cause_types import Cause
 from ..diagnosis.diagnose import diagnose
 from ..diagnosis.listener_facts import facts_from_summary
 from .listening import CaptureFile, ListenOptions, LiveInterface, Source
+from .runner import write
 
 DEFAULT_DURATION_S = 130.0
 """The default listening time, slightly longer than the query interval of 125 s (RFC 9776 section 8.2)."""
@@ -74,14 +74,6 @@ class _Parser(argparse.ArgumentParser):
         raise UsageError(f"{self.prog}: {message}; see {self.prog} --help for usage")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class OutputOptions:
-    """Options for printing events and the summary."""
-
-    wants_json: bool
-    verbose: bool
-
-
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command and return its exit code. ``arguments`` defaults to the process's arguments."""
     gc.enable()  # `mcast` disables it for short commands
@@ -93,7 +85,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except SystemExit as ended:  # --help
         return ended.code if isinstance(ended.code, int) else ExitCode.PASSED
     except HarnessError as error:
-        print(error, file=sys.stderr)  # noqa: T201  command-line output
+        write(str(error), error=True)
         return error.exit_code
 
 
@@ -101,8 +93,7 @@ def run(options: argparse.Namespace) -> int:
     """Run the command with parsed options. Raises HarnessError."""
     source = _source(options)
     listener = Listener(own=source.own(), groups=options.groups, protocols=_protocols(options))
-    output = OutputOptions(wants_json=options.json, verbose=options.verbose > 0)
-    printer = Printer(output)
+    printer = Printer(wants_json=options.json, verbose=options.verbose > 0)
     request = ListenOptions(for_s=options.for_s, count=options.count, progress=not options.quiet)
     before = signal.signal(signal.SIGTERM, signal.default_int_handler)  # like Ctrl-C: print the summary
     try:
@@ -159,37 +150,38 @@ def _protocols(options: argparse.Namespace) -> tuple[Dialect, ...]:
 class Printer:
     """Writes events and the summary to stdout."""
 
-    def __init__(self, output: OutputOptions) -> None:
-        self._output = output
+    def __init__(self, *, wants_json: bool, verbose: bool) -> None:
+        self._wants_json = wants_json
+        self._verbose = verbose
         self._events = 0
 
     def event(self, event: Event) -> None:
         """Write an event unless the output options filter it out."""
-        if self._output.wants_json:
-            if self._output.verbose and self._count_event():
-                _write(json.dumps(data.event_to_data(event)))
-        elif (self._output.verbose or not formatting.is_routine(event)) and self._count_event():
-            _write(formatting.event_line(event))
+        if self._wants_json:
+            if self._verbose and self._count_event():
+                write(json.dumps(data.event_to_data(event)))
+        elif (self._verbose or not formatting.is_routine(event)) and self._count_event():
+            write(formatting.event_line(event))
 
     def finish(self, summary: ListenerSummary, where: str) -> None:
         """Print the summary of the listening session and the fault causes that match the observations."""
         causes = diagnose(facts_from_summary(summary, where))[:MAX_CAUSES]
-        if self._output.wants_json:
+        if self._wants_json:
             document = {
                 "where": where,
                 **data.summary_to_data(summary),
                 "causes": [_as_data(cause) for cause in causes],
             }
-            _write(json.dumps(document))
+            write(json.dumps(document))
         else:
             gap = ("",) if self._events else ()
-            _write("\n".join((*gap, *formatting.summary_lines(summary, where), *_cause_lines(causes))))
+            write("\n".join((*gap, *formatting.summary_lines(summary, where), *_cause_lines(causes))))
 
     def _count_event(self) -> bool:
         self._events += 1
         if self._events == MAX_EVENTS + 1:
             message = f"more than {MAX_EVENTS} events; further events appear only in the summary"
-            print(message, file=sys.stderr)  # noqa: T201
+            write(message, error=True)
         return self._events <= MAX_EVENTS
 
 
@@ -210,11 +202,6 @@ def _cause_lines(causes: tuple[Cause, ...]) -> Iterator[str]:
     for cause in causes:
         yield f"    {cause.title}: {'; '.join(evidence.text for evidence in cause.supports)}"
         yield f"        fix: {cause.kind.remedy}"
-
-
-def _write(text: str) -> None:
-    sys.stdout.write(f"{text}\n")
-    sys.stdout.flush()
 
 
 # --- the command line -------------------------------------------------------------------------------------

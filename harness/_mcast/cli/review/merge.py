@@ -20,7 +20,7 @@ from _mcast.testing.sharding.junit import junit
 from _mcast.testing.sharding.merge import MergedResults, merge
 from _mcast.testing.sharding.record import NAME, RunResult, files
 from _mcast.testing.sharding.search import Search, search
-from _mcast.text import abbreviate
+from _mcast.text import abbreviate, count
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
 from ..shared.reports import ReportPath
@@ -216,8 +216,8 @@ def _print_summary(merged: MergedResults, unusable: int) -> None:
     by_state = Counter(run.state for run in merged.ran if run.result.state in not_run)
     counts = [
         format_counts(run.exit_code for run in merged.ran if run.result.state not in not_run),
-        *(f"{count} {state}" for state, count in sorted(by_state.items())),
-        f"{unusable} unusable record{'s' if unusable > 1 else ''}" if unusable else "",
+        *(f"{number} {state}" for state, number in sorted(by_state.items())),
+        count(unusable, "unusable record") if unusable else "",
     ]
     click.echo(", ".join(filter(None, counts)), err=True)
 

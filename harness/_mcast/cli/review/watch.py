@@ -27,7 +27,7 @@ lazy from _mcast.reporting.tui.feeds import Feed, FolderFeed, LabFeed
 from ..shared import common
 from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.results import Results
-from ..shared.selection import Overrides, plans, variants, warn
+from ..shared.selection import Overrides, check_backend_exists, plans, variants, warn
 
 _EXAMPLES = """Watch a run: the state of each switch, the queries and reports, and which hosts receive from
 which senders.
@@ -72,8 +72,7 @@ def command(
     plain = plain or sys.platform == "win32"  # reading single keys needs termios
     if any((Path(what) / name).exists() for name in (PLAN, RECORDS)):
         return _watch_folder(Path(what), plain=plain, pace=pace)
-    if backend is not None and not backends.is_selectable(backend):
-        raise click.BadParameter(str(backends.UnknownBackendError(backend)), param_hint="--backend")
+    check_backend_exists(backend)
     variant, plan = _one_plan(what, Overrides(seed=seed, speed=speed))
     backend = backends.requested(backend, plan, backends.NETNS)
     if backends.is_simulated(backend):

@@ -35,7 +35,15 @@ from ..shared.kernel_option import backend_option, kernel_option
 from ..shared.other_hosts import allow_other_hosts_option, can_prompt, confirmation
 from ..shared.progress import ProgressLine
 from ..shared.results import Results
-from ..shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
+from ..shared.selection import (
+    Overrides,
+    capture,
+    check_backend_exists,
+    plans,
+    resolve_captures,
+    variants,
+    warn,
+)
 from ..shared.value_types import Duration
 from .run_records import RunBookkeeper, parse_shard_option
 lazy from .junit import write_junit
@@ -151,9 +159,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     """Run the selected variants."""
     quiet = common.is_quiet()
     _check_reports(html, junit)
-    for option, name in (("--backend", backend), ("--compare", compare or None)):
-        if name is not None and not backends.is_selectable(name):
-            raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)
+    check_backend_exists(backend)
+    check_backend_exists(compare or None, "--compare")
     lab, other, leads = _backend_pair(backend, compare) if compare else (backend, "", False)
     if compare and hold:
         raise click.UsageError(

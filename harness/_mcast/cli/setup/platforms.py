@@ -13,7 +13,7 @@ from _mcast.analysis.observations.record import read
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
-from _mcast.errors import ExitCode, HarnessError, LabError, write_error
+from _mcast.errors import ExitCode, LabError, write_error
 from _mcast.platform_names import resolve_platform
 from _mcast.reporting.text import outcomes
 from _mcast.scenario import profiles
@@ -116,22 +116,19 @@ def _cells(pool: Pool, profile: Profile, situation: Situation) -> tuple[str, ...
 
     If the run ended with an error, raise that error.
     """
-    outcome = pool.wait(_key(profile, situation))
+    key = _key(profile, situation)
+    outcome = pool.wait(key)
     if outcome.interrupted:
         raise KeyboardInterrupt
     if outcome.error is not None:
-        raise _with_note(outcome.error, _key(profile, situation))
+        outcome.error.add_note(f"while running {key}")
+        raise outcome.error
     if outcome.folder is None:
-        raise LabError(f"{_key(profile, situation)}: {outcomes.line(outcome, colour=False)}")
+        raise LabError(f"{key}: {outcomes.line(outcome, colour=False)}")
     if outcome.delay_s > _MAX_DELAY_S:
         warning = f"the times may be wrong, because {outcome.impairments}"
-        click.echo(f"warning: {_key(profile, situation)}: {warning}", err=True)
+        click.echo(f"warning: {key}: {warning}", err=True)
     return columns(situation.name, outcome.plan, tuple(read(outcome.folder)))
-
-
-def _with_note(error: HarnessError, key: str) -> HarnessError:
-    error.add_note(f"while running {key}")
-    return error
 
 
 def _key(profile: Profile, situation: Situation) -> str:

@@ -33,10 +33,10 @@ def announce(message: str) -> None:
 class ProgressLine:
     """Displays the progress of ``total`` runs."""
 
-    def __init__(self, stream: TextIO, total: int, *, quiet: bool = False) -> None:
+    def __init__(self, stream: TextIO, total: int) -> None:
         self._stream = stream
         self._total = total
-        self._quiet = quiet or is_quiet()
+        self._quiet = is_quiet()
         self._rewrites = stream.isatty() and os.environ.get("TERM") != "dumb"
         self._began_s = time.monotonic()
         self._origin_s = self._began_s if HEARTBEAT.began_s is None else HEARTBEAT.began_s

@@ -150,12 +150,17 @@ def _pick(file: Path, loaded: tuple[LoadedVariant, ...], wanted: tuple[str, ...]
     yield from (variant for variant in loaded if not wanted or variant.name in wanted)
 
 
+def check_backend_exists(name: str | None, option: str = "--backend") -> None:
+    """Raise BadParameter if an option names an unknown backend."""
+    if name is not None and not backends.is_selectable(name):
+        raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)
+
+
 def check_backend(name: str) -> None:
     """Check that a backend name refers to a backend that builds labs.
 
     Raises BadParameter if the backend does not exist, and UsageError if the backend does not build a lab.
     """
-    if not backends.is_selectable(name):
-        raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint="--backend")
+    check_backend_exists(name)
     if backends.is_simulated(name):
         raise click.UsageError(f"the {name} backend does not build a lab; use --backend {backends.NETNS}")

@@ -9,7 +9,7 @@ from _mcast.platform_names import resolve_platform
 from _mcast.scenario.source import duration
 
 
-class Duration(click.ParamType):  # type: ignore[type-arg]  # not generic in older versions of click
+class Duration(click.ParamType[float]):
     """A duration with a unit, or a plain number of seconds. The value is in seconds."""
 
     name = "duration"
@@ -28,7 +28,7 @@ class Duration(click.ParamType):  # type: ignore[type-arg]  # not generic in old
         return seconds
 
 
-class PlatformChoice(click.Choice):  # type: ignore[type-arg]  # not generic before click 8.2
+class PlatformChoice(click.Choice[str]):
     """A platform under either of its names. The names are listed on demand, because that can be slow."""
 
     def __init__(self, list_names: Callable[[], Sequence[str]]) -> None:

@@ -1,8 +1,10 @@
 import io
 
+import click
 import pytest
 
 from _mcast.cli.shared import progress
+from _mcast.cli.shared.common import QUIET
 from _mcast.cli.shared.heartbeat import HEARTBEAT
 from _mcast.cli.shared.progress import ProgressLine
 from _mcast.engine.runner.events import PhaseEntered, Progress
@@ -72,7 +74,9 @@ def test_long_task_prints_one_plain_line_per_minute(clock: list[float]) -> None:
 
 def test_quiet_shows_nothing(clock: list[float]) -> None:
     stream = Terminal()
-    line = ProgressLine(stream, 1, quiet=True)
+    with click.Context(click.Command("run")) as context:
+        context.meta[QUIET] = True
+        line = ProgressLine(stream, 1)
     clock[0] += 9.0
     line.listen(Progress(key="a", at_s=1.0, of_s=30.0))
 

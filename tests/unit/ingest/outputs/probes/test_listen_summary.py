@@ -81,7 +81,7 @@ def of_today(capsys):
         machine.receive(data(group, port), at_s)
     machine.receive(pim.hello_frame(pim.Hello(source=ip_address("10.0.0.254")), source_mac=router), 8)
     machine.receive(message(Query(), "10.0.0.254", router), 126)
-    listen.Printer(listen.OutputOptions(wants_json=False, verbose=False)).finish(machine.summary(130), "eth0")
+    listen.Printer(wants_json=False, verbose=False).finish(machine.summary(130), "eth0")
     return capsys.readouterr().out
 
 
