@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from enum import Enum, StrEnum
 
 from ..errors import Problem
-from ..net.protocols.totem.config import TOKEN_S, total_token_s
+from ..net.protocols.totem.config import CONSENSUS_FACTOR, TOKEN_S, total_token_s
 from ..net.wire.membership import Address
 
 MAX_LINKS = 8
@@ -252,4 +252,4 @@ class ClusterConfig:
     @property
     def consensus_s(self) -> float:
         """The consensus timeout, whose default depends on the token timeout."""
-        return self.times.consensus_s or 1.2 * self.token_s
+        return self.times.consensus_s or CONSENSUS_FACTOR * self.token_s

@@ -8,6 +8,7 @@ from ..scenario.loader import LoadedVariant
 from ..scenario.sections.switch_tree import TreeMode
 from .resolve.device_names import chassis_of
 from .resolve.reachability import adjacency_lists, breadth_first_search
+from .topology.numbering import device_names
 from .types.actions import ActionKind
 from .types.model import End, Plan
 
@@ -56,8 +57,7 @@ def _assumed_edge_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumpti
     started = _switches_with_started_hosts(plan) if remedies else set()
     for name, remedy in remedies.items():
         switch = network.switches[name]
-        names = {f"{name}{number}" for number in range(1, switch.count + 1)} if switch.count else {name}
-        if started & names:
+        if started.intersection(device_names(name, switch.count)):
             reason = (
                 f"the host ports of {name} are assumed to be edge ports, but {switch.profile} has those only "
                 f"with RSTP; {remedy}"

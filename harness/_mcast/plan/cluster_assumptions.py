@@ -12,6 +12,7 @@ from ..config.cluster import Transport
 from ..config.corosync_keys import ONLY_KNET
 from ..net.protocols.firewall.frames import udp_packet
 from ..net.protocols.firewall.packet import ConntrackState
+from ..net.protocols.totem.config import CONSENSUS_FACTOR
 from ..net.protocols.totem.packing import DOWNLIST_BYTES
 from ..scenario.cluster_config.audit import audit
 from ..scenario.cluster_config.cmap import literal_address
@@ -84,7 +85,6 @@ _PARTIAL_PARTITION = (
     "two separated nodes both reach a third node, and the installed corosync may exclude a different node "
     "or keep forming new rings"
 )
-_CONSENSUS_FACTOR = 1.2
 _ROUNDING_S = 0.0015
 """The tolerance for timeouts that were rounded to whole milliseconds."""
 _KNET_KEYS = frozenset(KnetKeys.model_fields) - {"links"}
@@ -258,7 +258,7 @@ def short_consensus(token_s: float, consensus_s: float | None, node_count: int) 
     ``token_s`` includes the token coefficient. Corosync does not enforce the minimum, and a cluster of two
     nodes is exempt.
     """
-    minimum_s = _CONSENSUS_FACTOR * token_s
+    minimum_s = CONSENSUS_FACTOR * token_s
     if node_count <= 2 or consensus_s is None or consensus_s >= minimum_s - _ROUNDING_S:
         return ""
     return (

@@ -22,8 +22,6 @@ def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
         interfaces = frozenset(interface.interface for interface in plan.interfaces_of(host))
         for doubt in _find_doubts(commands, interfaces):
             hosts_by_doubt.setdefault(doubt, {})[host] = None
-    if not hosts_by_doubt:
-        return
     for doubt, hosts in hosts_by_doubt.items():
         reason = f"the firewall rules of {format_names(list(hosts))} are assumed to load, but {redact(doubt)}"
         yield ConditionalAssumption(

@@ -131,12 +131,11 @@ def _renamed(network: Network) -> Iterator[PlanWarning]:
 
 def _access_vlans_of_trunks(network: Network) -> Iterator[PlanWarning]:
     """Warn about trunk ports that set only the access VLAN (``vlan``), which has no effect on a trunk."""
-    for section, switches in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, switch in switches.items():
-            for label, port in switch.ports.items():
-                if port.mode == "trunk" and port.model_fields_set & {"vlan", "vlans", "native"} == {"vlan"}:
-                    message = '"vlan" has no effect on a trunk; use "vlans" or "native" instead'
-                    yield ("network", section, name, "ports", label, "vlan"), message
+    for section, name, switch in network.switch_entries():
+        for label, port in switch.ports.items():
+            if port.mode == "trunk" and port.model_fields_set & {"vlan", "vlans", "native"} == {"vlan"}:
+                message = '"vlan" has no effect on a trunk; use "vlans" or "native" instead'
+                yield ("network", section, name, "ports", label, "vlan"), message
 
 
 def _surplus_switches(network: Network, names: Names) -> Iterator[PlanWarning]:
@@ -174,25 +173,21 @@ def _inactive_queriers(scenario: Scenario, names: Names, plan: Plan) -> Iterator
     """Warn about queriers that do not run because snooping is disabled on their switch."""
     later = {step.set.switch for step in scenario.timeline if step.set is not None and step.set.snooping}
     switches = {switch.name: switch for switch in plan.switches}
-    for section, devices in (("switches", scenario.network.switches), ("bridges", scenario.network.bridges)):
-        for name, written in devices.items():
-            device = names.several.get(name, (name,))[0]
-            for vlan in names.vlans.get(device, (None,)):
-                domain = domain_name(device, vlan)
-                if switches[domain].behaviour[Dialect.IGMP].snooping or {device, domain} & later:
-                    continue
-                levels = list(settings_of(written, vlan, ("network", section, name)))
-                is_intended = plan.role == VariantRole.FAULT or any(
-                    item.snooping is False for item, _ in levels
-                )
-                for settings, loc in levels:
-                    if settings.querier:
-                        message = (
-                            f'the querier of {domain} does not run because snooping is off; set "snooping: '
-                            'on"'
-                        )
-                        warning = (*loc, "querier"), message
-                        yield warning if is_intended else DoubtfulWarning._make(warning)
+    for section, name, written in scenario.network.switch_entries():
+        device = names.several.get(name, (name,))[0]
+        for vlan in names.vlans.get(device, (None,)):
+            domain = domain_name(device, vlan)
+            if switches[domain].behaviour[Dialect.IGMP].snooping or {device, domain} & later:
+                continue
+            levels = list(settings_of(written, vlan, ("network", section, name)))
+            is_intended = plan.role == VariantRole.FAULT or any(item.snooping is False for item, _ in levels)
+            for settings, loc in levels:
+                if settings.querier:
+                    message = (
+                        f'the querier of {domain} does not run because snooping is off; set "snooping: on"'
+                    )
+                    warning = (*loc, "querier"), message
+                    yield warning if is_intended else DoubtfulWarning._make(warning)
 
 
 def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
@@ -203,8 +198,7 @@ def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> 
     hosts = {str(host.address): host for host in plan.hosts}
     entries = {
         device: ("network", section, name)
-        for section, devices in (("switches", network.switches), ("bridges", network.bridges))
-        for name in devices
+        for section, name, _ in network.switch_entries()
         for device in names.several.get(name, (name,))
     }
     for switch in plan.switches:

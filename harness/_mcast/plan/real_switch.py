@@ -8,6 +8,7 @@ from ..errors import ArgumentError, Problem, ScenarioError
 from ..scenario.loader import LoadedVariant
 from ..scenario.profiles import DataPlane
 from ..scenario.sections.switches import Switch
+from .topology.numbering import device_names
 from .types.model import ActionKind, End, ExpectTables, PeerKind, Plan, PlanSwitch, Port
 
 _NOT_SETTINGS = frozenset({"real", "profile", "emulated", "count", "lines"})
@@ -104,12 +105,10 @@ def with_real_switch(plan: Plan, variant: LoadedVariant, name: str, interfaces: 
 
 def _entries(variant: LoadedVariant) -> dict[str, tuple[_Location, Switch]]:
     """Return the location and definition of each switch and host bridge, keyed by its name."""
-    network = variant.scenario.network
     found: dict[str, tuple[_Location, Switch]] = {}
-    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, entry in entries.items():
-            numbers = ("",) if entry.count is None else range(1, entry.count + 1)
-            found |= {f"{name}{number}": (("network", section, name), entry) for number in numbers}
+    for section, name, entry in variant.scenario.network.switch_entries():
+        for device in device_names(name, entry.count):
+            found[device] = ("network", section, name), entry
     return found
 
 

@@ -22,7 +22,6 @@ from .types.model import (
     Plan,
 )
 from .types.programs import ProgramCheck
-from .types.tools import PlanTool
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -51,7 +50,7 @@ def split_by_host(expectation: Expectation, plan: Plan) -> Iterator[Part]:
 
     match expectation:
         case ExpectCluster():
-            cluster = _tool(plan, expectation.tool)
+            cluster = plan.tool(expectation.tool)
             yield Part(expectation=expectation, name=cluster.name, hosts=cluster.hosts)
         case ExpectTables():
             yield part(expectation, "the tables", expectation.switch)
@@ -67,7 +66,7 @@ def split_by_host(expectation: Expectation, plan: Plan) -> Iterator[Part]:
                     part(replace(expectation, hosts=(host,)), name, host) for host in expectation.hosts
                 )
         case ExpectFound() | ExpectReport():
-            name, cast = _tool(plan, expectation.tool).name, getattr(expectation, "cast", "")
+            name, cast = plan.tool(expectation.tool).name, getattr(expectation, "cast", "")
             for host in (host for host in expectation.hosts if peers_of(expectation) != (host,)):
                 yield part(replace(expectation, hosts=(host,)), name, host, cast)
         case _:
@@ -156,7 +155,7 @@ def in_plan(expectation: Expectation, fault: Plan, fix: Plan) -> Expectation | N
     """
     match expectation:
         case ExpectCluster() | ExpectFound() | ExpectReport():
-            own = _tool(fault, expectation.tool)
+            own = fault.tool(expectation.tool)
             hosts = set(getattr(expectation, "hosts", ()))
             for tool in fix.tools:
                 if (tool.name, tool.program) == (own.name, own.program) and hosts <= set(tool.parties):
@@ -179,7 +178,3 @@ def in_plan(expectation: Expectation, fault: Plan, fix: Plan) -> Expectation | N
     first = fault.stream(expectation.subject.streams[0])
     numbers = tuple(item.number for item in fix.streams if (item.name, item.cast) == (first.name, first.cast))
     return replace(expectation, subject=replace(expectation.subject, streams=numbers)) if numbers else None
-
-
-def _tool(plan: Plan, number: int) -> PlanTool:
-    return next(tool for tool in plan.tools if tool.number == number)

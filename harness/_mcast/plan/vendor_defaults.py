@@ -85,10 +85,9 @@ def unverified_defaults(
     imported switch are included, and so is the documented behaviour that a profile cannot express.
     """
     yield from assumed_delays(variant, plan)
-    network = variant.scenario.network
     entries = {
         chassis: entry
-        for name, entry in (*network.switches.items(), *network.bridges.items())
+        for _, name, entry in variant.scenario.network.switch_entries()
         for chassis in names.several.get(name, (name,))
     }
     users: dict[tuple[Assumption, str, Dialect], list[str]] = {}

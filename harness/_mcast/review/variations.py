@@ -71,11 +71,9 @@ def with_settings(variant: LoadedVariant, settings: Mapping[Path, str]) -> Loade
 
 
 def _put_all(settings: Mapping[Path, source.Node], tree: source.Mapping) -> source.Mapping:
-    changed: source.Node = tree
     for path, value in settings.items():
-        changed = source.put(changed, path, value)
-    assert isinstance(changed, source.Mapping)
-    return changed
+        tree = source.put(tree, path, value)
+    return tree
 
 
 def failed_expectations(outcome: Outcome) -> list[Expectation]:

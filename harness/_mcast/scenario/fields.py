@@ -67,17 +67,27 @@ VlanKey = Annotated[
 """A VLAN ID used as a mapping key."""
 
 
-class OrListOfVlans:
-    """An annotation for a VLAN mapping that makes the JSON Schema also accept a list of VLAN IDs."""
+class AlsoAccepts:
+    """An annotation that makes the JSON Schema also accept a shorthand."""
+
+    def __init__(self, shorthand: JsonSchemaValue, *, listed_first: bool = False) -> None:
+        self._shorthand = shorthand
+        self._listed_first = listed_first
 
     def __get_pydantic_json_schema__(
         self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
     ) -> JsonSchemaValue:
-        """Return a JSON Schema that accepts either a mapping of VLANs or a list of VLAN IDs."""
-        return {"anyOf": [handler(core_schema), {"type": "array", "items": _VLAN, "uniqueItems": True}]}
+        own = handler(core_schema)
+        return {"anyOf": [self._shorthand, own] if self._listed_first else [own, self._shorthand]}
 
 
-VLANS = (BeforeValidator(parse_vlans), OrListOfVlans())
+def one_or_more_of(*words: str) -> WithJsonSchema:
+    """Return the JSON Schema of a value that is one of some words, or a list of them."""
+    choice = {"enum": list(words)}
+    return WithJsonSchema({"anyOf": [choice, {"type": "array", "items": choice}]})
+
+
+VLANS = (BeforeValidator(parse_vlans), AlsoAccepts({"type": "array", "items": _VLAN, "uniqueItems": True}))
 """The annotations that allow a VLAN mapping to be written as a list."""
 _DURATION = rf"\d+(\.\d+)?({UNITS})"
 Duration = Annotated[

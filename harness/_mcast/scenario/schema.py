@@ -47,6 +47,7 @@ _NEVER_RELAXED = frozenset(
         "Bounds",
         "PauseBounds",
         "Loss",
+        "Variant",
     }
 )
 """The JSON Schema definitions whose required keys stay required inside a variant.
@@ -78,10 +79,12 @@ def schema_for_scenarios() -> Schema:
     """Return the schema for ``*.scenario.yaml``."""
     schema = Scenario.model_json_schema(by_alias=True)
     definitions: dict[str, Schema] = schema["$defs"]
-    relaxed = _relaxed(definitions)
+    objects = {name for name, definition in definitions.items() if definition.get("type") == "object"}
+    relaxable = objects - _NEVER_RELAXED
+    relaxed = _relaxed(definitions, relaxable)
     variant = definitions["Variant"]["properties"]
     for name in ("images", "network", "topology", "traffic", "programs", "timeline", "expect"):
-        described = _pointing_to_relaxed(copy.deepcopy(schema["properties"][name]))
+        described = _pointing_to_relaxed(schema["properties"][name], relaxable)
         described.pop("default", None)
         variant[name] = _or_null(described)
     variant["accept"] = copy.deepcopy(schema["properties"]["accept"])
@@ -89,7 +92,7 @@ def schema_for_scenarios() -> Schema:
         variant[name]["description"] = "Merged over the base scenario. A null value deletes a key."
     for name in ("timeline", "expect", "accept"):
         variant[name]["description"] = "Appended to the base scenario's list."
-    schema["properties"]["network"] = _pointing_to_relaxed(schema["properties"]["network"])
+    schema["properties"]["network"] = _pointing_to_relaxed(schema["properties"]["network"], relaxable)
     _allow_edits(variant["timeline"], {"type": "string"}, "The name of an inherited step")
     _allow_network_edits(relaxed)
     definitions.update(relaxed)
@@ -190,16 +193,16 @@ def _restrict_key_names(schema: Any) -> Any:
             return schema
 
 
-def _relaxed(definitions: dict[str, Schema]) -> dict[str, Schema]:
+def _relaxed(definitions: dict[str, Schema], relaxable: set[str]) -> dict[str, Schema]:
     """Return copies of the JSON Schema object definitions in which all keys are optional.
 
     References inside the copies point to the other copies.
     """
     relaxed: dict[str, Schema] = {}
     for name, definition in definitions.items():
-        if definition.get("type") != "object" or name in _NEVER_RELAXED or name == "Variant":
+        if name not in relaxable:
             continue
-        changed = _pointing_to_relaxed(copy.deepcopy(definition))
+        changed = _pointing_to_relaxed(definition, relaxable)
         changed.pop("required", None)
         for key, described in changed.get("properties", {}).items():
             described.pop("default", None)
@@ -216,37 +219,18 @@ def _or_null(described: Schema) -> Schema:
     return {**words, "anyOf": [described, {"type": "null"}]}
 
 
-def _pointing_to_relaxed(schema: Any) -> Any:
+def _pointing_to_relaxed(schema: Any, relaxable: set[str]) -> Any:
+    """Return a copy of a schema whose references point to the relaxed definitions."""
     match schema:
         case {"$ref": str(reference), **rest}:
             name = reference.removeprefix(_REFERENCE)
-            relaxable = name not in _NEVER_RELAXED and name not in _ENUMS
-            return {"$ref": f"{_REFERENCE}{_RELAXED if relaxable else ''}{name}", **rest}
+            return {"$ref": f"{_REFERENCE}{_RELAXED if name in relaxable else ''}{name}", **rest}
         case dict():
-            return {key: _pointing_to_relaxed(value) for key, value in schema.items()}
+            return {key: _pointing_to_relaxed(value, relaxable) for key, value in schema.items()}
         case list():
-            return [_pointing_to_relaxed(value) for value in schema]
+            return [_pointing_to_relaxed(value, relaxable) for value in schema]
         case _:
             return schema
-
-
-_ENUMS = frozenset(
-    {
-        "AssumptionKind",
-        "ArpValidate",
-        "BondMode",
-        "HashPolicy",
-        "IgnoredQuery",
-        "LacpRate",
-        "PrimaryReselect",
-        "TreeMode",
-        "Layout",
-        "Only",
-        "Outcome",
-        "Role",
-        "UnregisteredRule",
-    }
-)
 
 
 def _with_parameters(schema: Any) -> Any:

@@ -129,6 +129,17 @@ def parse_bandwidth(value: Any) -> float:
     return float(match[1]) * _BITS[match[2]]
 
 
+def check_bounds(at_least: float | None, at_most: float | None, remedy: str) -> None:
+    """Check that at least one bound is given and that the bounds are in order.
+
+    Raises ValueError with a user-facing message, which includes ``remedy`` if there is no bound.
+    """
+    if at_least is None and at_most is None:
+        raise ValueError(f"no bound is given; {remedy}")
+    if at_least is not None and at_most is not None and at_least > at_most:
+        raise ValueError("at_least must not be greater than at_most")
+
+
 def parse_mtus(value: Any) -> tuple[int, int]:
     """Parse the MTUs of a link: ``9000`` for both ends, or ``[9000, 1500]`` for each end."""
     ends = tuple(value) if isinstance(value, list | tuple) else (value, value)

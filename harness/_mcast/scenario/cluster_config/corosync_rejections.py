@@ -10,7 +10,7 @@ from pathlib import PurePosixPath
 from _mcast.config.cluster import MAX_LINKS, ClusterConfig, QuorumOptions, Transport
 from _mcast.config.corosync_keys import ONLY_KNET, Key, KeyUse, find_key, key_names, split_key
 from _mcast.errors import ScenarioError
-from _mcast.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from _mcast.net.protocols.totem.config import CONSENSUS_FACTOR, TOKEN_COEFFICIENT_S, TOKEN_S
 from ..source.suggestions import closest
 from .cmap import Cmap, entries, integer, link_number, literal_address, text
 from .sections import ConfigEntry, Section
@@ -213,7 +213,7 @@ def _invalid_timers(cmap: Cmap, nodes: int) -> Iterator[tuple[str, str]]:
     token = setting("token", TOKEN_S * 1000) + added
     divisor = setting("token_retransmits_before_loss_const", _RETRANSMITS) + 0.2
     retransmit = setting("token_retransmit", token / divisor)
-    join, consensus = setting("join", _JOIN_MS), setting("consensus", 1.2 * token)
+    join, consensus = setting("join", _JOIN_MS), setting("consensus", CONSENSUS_FACTOR * token)
     timers = {"token": token, "join": join, "consensus": consensus}
     timers |= {name: setting(name, _MIN_TIMEOUT_MS) for name in ("merge", "downcheck", "max_network_delay")}
     if retransmit < _MIN_TIMEOUT_MS and not setting("token_retransmit", 0):

@@ -3,24 +3,10 @@
 from collections.abc import Mapping
 from typing import Annotated, ClassVar, Literal
 
-from pydantic import BeforeValidator, Field, GetJsonSchemaHandler, WithJsonSchema
-from pydantic.json_schema import JsonSchemaValue
-from pydantic_core import CoreSchema
+from pydantic import BeforeValidator, Field, WithJsonSchema
 
-from ..fields import DeviceName, Length, OnOff
+from ..fields import AlsoAccepts, DeviceName, Length, OnOff
 from ..strict import Strict
-
-
-class AlsoAccepts:
-    """An annotation that makes the JSON Schema also accept a shorthand."""
-
-    def __init__(self, shorthand: JsonSchemaValue) -> None:
-        self._shorthand = shorthand
-
-    def __get_pydantic_json_schema__(
-        self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
-    ) -> JsonSchemaValue:
-        return {"anyOf": [handler(core_schema), self._shorthand]}
 
 
 def _expand_name(value: object) -> object:

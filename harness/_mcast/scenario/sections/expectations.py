@@ -4,12 +4,11 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar, Literal, Self
 
-from pydantic import BeforeValidator, Discriminator, Field, GetJsonSchemaHandler, Tag, model_validator
-from pydantic.json_schema import JsonSchemaValue
-from pydantic_core import CoreSchema
+from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
 from _mcast.net.protocols.dialect import Dialect
 from ..fields import (
+    AlsoAccepts,
     Audience,
     Between,
     DeviceName,
@@ -27,21 +26,11 @@ from ..fields import (
 from ..groups import Groups
 from ..source import closest
 from ..strict import Strict
+from ..values import check_bounds
 from .connections import Connects
 from .fencing import PauseSetting
 from .program_expectations import Exits, NeverPrints, Prints
 from .window import Window
-
-
-def check_bounds(at_least: float | None, at_most: float | None, remedy: str) -> None:
-    """Check that at least one bound is given and that the bounds are in order.
-
-    Raises ValueError with a user-facing message, which includes ``remedy`` if there is no bound.
-    """
-    if at_least is None and at_most is None:
-        raise ValueError(f"no bound is given; {remedy}")
-    if at_least is not None and at_most is not None and at_least > at_most:
-        raise ValueError("at_least must not be greater than at_most")
 
 
 class Loss(Strict):
@@ -109,16 +98,6 @@ _GROUPS = "For a stream with several groups, the groups to check, such as 239.1.
 _SENDERS = 'The senders whose datagrams are checked. "all" means every sender of the stream.'
 
 
-class OrInteger:
-    """An annotation for bounds that makes the JSON Schema also accept a plain integer."""
-
-    def __get_pydantic_json_schema__(
-        self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
-    ) -> JsonSchemaValue:
-        """Return a JSON Schema that accepts either a plain integer or a mapping of bounds."""
-        return {"anyOf": [{"type": "integer", "minimum": 0}, handler(core_schema)]}
-
-
 class Bounds(Strict):
     """Lower and upper bounds on an integer. A plain number sets both bounds."""
 
@@ -137,7 +116,7 @@ class Bounds(Strict):
         return self
 
 
-IntegerBounds = Annotated[Bounds, OrInteger()]
+IntegerBounds = Annotated[Bounds, AlsoAccepts({"type": "integer", "minimum": 0}, listed_first=True)]
 """An integer, or bounds on an integer."""
 
 

@@ -5,9 +5,9 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import Field, model_validator
 
-from ..fields import DeviceName, Duration, HostSelection, Length
+from ..fields import AlsoAccepts, DeviceName, Duration, HostSelection, Length
 from ..strict import Strict
-from .cluster_options import AlsoAccepts
+from ..values import check_bounds
 
 _POLICIES_OF = {
     "watchdog": ("proxmox", "sbd"),
@@ -99,10 +99,7 @@ class PauseBounds(Strict):
 
     @model_validator(mode="after")
     def _check_bounds(self) -> Self:
-        if self.at_least is None and self.at_most is None:
-            raise ValueError('no bound is given; add "at_most: 5s", "at_least: 30s" or both')
-        if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
-            raise ValueError("at_least must not be greater than at_most")
+        check_bounds(self.at_least, self.at_most, 'add "at_most: 5s", "at_least: 30s" or both')
         return self
 
 

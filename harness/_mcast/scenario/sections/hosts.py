@@ -8,20 +8,30 @@ packet is determined by its addresses.
 from collections.abc import Iterator
 from typing import Annotated, Literal, Self
 
-from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, Field, model_validator
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host_config import IgnoredQuery
 from _mcast.net.wire.membership import Address
-from ..fields import AnyAddress, AnyAddresses, DeviceName, Duration, Group, Length, Mac, OnOff, TimeExpression
+from ..fields import (
+    AnyAddress,
+    AnyAddresses,
+    DeviceName,
+    Duration,
+    Group,
+    Length,
+    Mac,
+    OnOff,
+    TimeExpression,
+    one_or_more_of,
+)
 from ..strict import Strict
 from ..values import parse_words
 
-_IGNORED = [kind.value for kind in IgnoredQuery]
 IgnoredQueries = Annotated[
     tuple[IgnoredQuery, ...],
     BeforeValidator(parse_words),
-    WithJsonSchema({"anyOf": [{"enum": _IGNORED}, {"type": "array", "items": {"enum": _IGNORED}}]}),
+    one_or_more_of(*(kind.value for kind in IgnoredQuery)),
 ]
 
 

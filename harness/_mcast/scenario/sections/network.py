@@ -3,7 +3,7 @@
 Names and counts are resolved later, during planning.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from ipaddress import IPv4Network, IPv6Network
 from typing import Annotated, Any, ClassVar, Literal, Self
@@ -311,7 +311,7 @@ class Router(Strict):
         None,
         description="The IPv4 address, optionally with a prefix length. Defaults to the end of subnet.",
     )
-    mtu: int | None = Field(None, ge=68, le=65520, description="The MTU of the router's interface.")
+    mtu: Mtu | None = Field(None, description="The MTU of the router's interface.")
     querier: QuerierSetting = Field(True, description="The IGMP querier: on, off, or its settings.")
     address6: HostAddress6 | None = Field(None, description="The IPv6 address, within subnet6.")
     mld_querier: MldQuerierSetting = Field(False, description="The MLD querier: on, off, or its settings.")
@@ -468,7 +468,7 @@ class Network(Strict):
             "links are blocked."
         ),
     )
-    mtu: int = Field(1500, ge=68, le=65520, description="The default MTU, used wherever no MTU is set.")
+    mtu: Mtu = Field(1500, description="The default MTU, used wherever no MTU is set.")
     subnet: Subnet = Field(
         IPv4Network("10.77.0.0/16"),
         description="The subnet of the IPv4 addresses that have no prefix length.",
@@ -484,6 +484,12 @@ class Network(Strict):
             'default is "on" in a lab that runs your programs.'
         ),
     )
+
+    def switch_entries(self) -> Iterator[tuple[str, str, Switch]]:
+        """Yield the section, the name and the settings of each entry under switches and bridges."""
+        for section, entries in (("switches", self.switches), ("bridges", self.bridges)):
+            for name, entry in entries.items():
+                yield section, name, entry
 
     def has_link_local_addresses(self, *, runs_programs: bool) -> bool:
         """Return the value of ``ipv6``, whose default depends on whether a user's programs run."""

@@ -58,11 +58,8 @@ class Plugged(Strict):
             "The IPv6 address, within subnet6. By default, it has the same ending as the IPv4 address."
         ),
     )
-    mtu: int | None = Field(
-        None,
-        ge=68,
-        le=65520,
-        description="The MTU of the node's interface. The node fragments larger packets.",
+    mtu: Mtu | None = Field(
+        None, description="The MTU of the node's interface. The node fragments larger packets."
     )
     port: Literal["up", "down"] = Field(
         "up", description="The initial link state. If down, the link is disconnected until a link_up step."

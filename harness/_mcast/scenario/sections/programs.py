@@ -3,18 +3,9 @@
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar, Literal, Self
 
-from pydantic import (
-    BeforeValidator,
-    Field,
-    GetJsonSchemaHandler,
-    WithJsonSchema,
-    field_validator,
-    model_validator,
-)
-from pydantic.json_schema import JsonSchemaValue
-from pydantic_core import CoreSchema
+from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, model_validator
 
-from ..fields import HostSelection, Name, Texts
+from ..fields import AlsoAccepts, HostSelection, Name, Texts
 from ..strict import Strict
 
 PROGRAM_ACTIONS = (
@@ -108,17 +99,8 @@ class ProgramSignal(ProgramTarget):
     signal: _SignalName = Field(description="The name of the signal without SIG, such as HUP.")
 
 
-class _OrName:
-    """An annotation that makes the JSON Schema also accept a plain name."""
-
-    def __get_pydantic_json_schema__(
-        self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
-    ) -> JsonSchemaValue:
-        return {"anyOf": [{"type": "string"}, handler(core_schema)]}
-
-
 ProgramSelection = Annotated[
     ProgramTarget,
     BeforeValidator(lambda value: {"program": value} if isinstance(value, str) else value),
-    _OrName(),
+    AlsoAccepts({"type": "string"}, listed_first=True),
 ]

@@ -2,18 +2,11 @@
 
 from typing import Annotated, Any, Literal
 
-from pydantic import BeforeValidator, Discriminator, Field, Tag, WithJsonSchema
+from pydantic import BeforeValidator, Discriminator, Field, Tag
 
-from ..fields import Address, Duration, Length, OnOff, OnOffOrSettings, QuerySource6
+from ..fields import Address, Duration, Length, OnOff, OnOffOrSettings, QuerySource6, one_or_more_of
 from ..strict import Strict
 from ..values import parse_words
-
-
-def _words(*words: str) -> WithJsonSchema:
-    return WithJsonSchema(
-        {"anyOf": [{"enum": list(words)}, {"type": "array", "items": {"enum": list(words)}}]}
-    )
-
 
 _IGNORED = "The kinds of query that this querier treats as forged, so that it does not yield to their sender."
 
@@ -69,7 +62,7 @@ class Querier(QuerierTimes):
         Annotated[
             tuple[Literal["without-router-alert", "off-subnet", "ttl"], ...],
             BeforeValidator(parse_words),
-            _words("without-router-alert", "off-subnet", "ttl"),
+            one_or_more_of("without-router-alert", "off-subnet", "ttl"),
         ]
         | None
     ) = Field(None, description=_IGNORED)
@@ -90,7 +83,7 @@ class MldQuerier(QuerierTimes):
         Annotated[
             tuple[Literal["without-router-alert", "ttl"], ...],
             BeforeValidator(parse_words),
-            _words("without-router-alert", "ttl"),
+            one_or_more_of("without-router-alert", "ttl"),
         ]
         | None
     ) = Field(None, description=_IGNORED)

@@ -2,11 +2,24 @@
 
 from collections.abc import Mapping
 from enum import StrEnum
-from typing import Annotated, ClassVar, Literal, Self
+from typing import Annotated, ClassVar, Literal, Self, get_args
 
-from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, model_validator
+from pydantic import BeforeValidator, Field, field_validator, model_validator
 
-from ..fields import VLANS, Address, Count, DeviceName, Duration, Group, Length, Names, OnOff, VlanKey
+from ..fields import (
+    VLANS,
+    Address,
+    Count,
+    DeviceName,
+    Duration,
+    Group,
+    Length,
+    Mtu,
+    Names,
+    OnOff,
+    VlanKey,
+    one_or_more_of,
+)
 from ..group_ranges import Groups
 from ..profiles.loader import MAX_GROUPS, load
 from ..storm_control import StormControl
@@ -38,11 +51,8 @@ class UnregisteredRule(StrEnum):
 
 
 HeaderCheckWord = Literal["router-alert", "hops", "traffic-class", "destination"]
-_CHECKS = ["router-alert", "hops", "traffic-class", "destination"]
 HeaderChecks = Annotated[
-    tuple[HeaderCheckWord, ...],
-    BeforeValidator(parse_words),
-    WithJsonSchema({"anyOf": [{"enum": _CHECKS}, {"type": "array", "items": {"enum": _CHECKS}}]}),
+    tuple[HeaderCheckWord, ...], BeforeValidator(parse_words), one_or_more_of(*get_args(HeaderCheckWord))
 ]
 RelayToWord = Literal["router-ports", "all"]
 
@@ -354,7 +364,7 @@ class Switch(SwitchSettings):
         True, description="If off, the bridge does not filter VLANs, and passes tagged frames unchanged."
     )
     address: Address | None = Field(None, description="The source address of the switch's queries.")
-    mtu: int | None = Field(None, ge=68, le=65520, description="The MTU of all ports on the switch.")
+    mtu: Mtu | None = Field(None, description="The MTU of all ports on the switch.")
     bond: Bond | None = Field(
         None,
         description=(

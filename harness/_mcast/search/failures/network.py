@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.link_aggregation import SLOW_TIMEOUT_S
 from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.net.protocols.totem.config import CONSENSUS_FACTOR
 from _mcast.plan.build import build, build_network
 from _mcast.plan.topology.network import PlannedNetwork
 from _mcast.plan.types.fencing import FencingKind, FencingPolicy
@@ -18,7 +19,6 @@ from _mcast.scenario.source import Data
 from _mcast.testing.trial import Edit, duration, edited
 from .model import Failure
 
-_CONSENSUS_FACTOR = 1.2
 _FORMATION_S = 15.0
 """The time allowed for healthy nodes to find each other, form a ring and connect to the quorum device."""
 _PAUSE_MARGIN_S = 3.0
@@ -47,7 +47,7 @@ class AuditedNetwork(ResolvedScenario):
         configs = [self.cluster.on(host) for host in self.cluster.hosts]
         tokens_s = [replace(config, differing=()).token_s for config in configs]
         return max(
-            token_s + (config.times.consensus_s or _CONSENSUS_FACTOR * token_s)
+            token_s + (config.times.consensus_s or CONSENSUS_FACTOR * token_s)
             for config, token_s in zip(configs, tokens_s, strict=True)
         )
 

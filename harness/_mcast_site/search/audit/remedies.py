@@ -9,10 +9,11 @@ from _mcast.analysis.verdicts import phrases
 from _mcast.config.cluster import Transport
 from _mcast.plan.resolve.device_names import chassis_of
 from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import PeerKind
 from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
 from _mcast.scenario.sections.nics import Nic
-from _mcast.scenario.source import Data, to_data
+from _mcast.scenario.source import Data, node_at, to_data
 from _mcast.search.failures.components import SiteComponents
 from _mcast.search.failures.model import FailureKind
 from _mcast.search.failures.network import AuditedNetwork
@@ -95,7 +96,9 @@ class Adviser:
         if not self._site.uses_multicast or not (is_querier or trial.impact.began_s > self._site.node_loss_s):
             return
         entries = {
-            name: entry for entry, own in self._network.switches.items() for name in _names(entry, own.count)
+            name: entry
+            for entry, own in self._network.switches.items()
+            for name in device_names(entry, own.count)
         }
         # A switch at the end of a failed link keeps running, so it can take over from a querier beyond it.
         has_failed_link = any(step.keys() & _LINK_STEPS for step in trial.failure.steps)
@@ -333,7 +336,7 @@ class Adviser:
         yield ("network", "switches", switch), {"profile": "class-d"}
         address = subnet.network_address + 1
         for name, entry in self._network.nodes.items():
-            if set(_names(name, entry.count)).isdisjoint(self._inventory.nodes):
+            if set(device_names(name, entry.count)).isdisjoint(self._inventory.nodes):
                 continue
             loc = ("network", "nodes", name)
             if entry.nics is None:
@@ -357,10 +360,8 @@ class Adviser:
         return (*self._cluster, "links"), dict[str, Data](links)
 
     def _written(self, loc: _Loc) -> dict[str, Data]:
-        data = to_data(self._site.variant.tree)
-        for key in loc:
-            assert isinstance(data, dict)
-            data = data[str(key)]
+        node = node_at(self._site.variant.tree, *loc)
+        data = node and to_data(node)
         assert isinstance(data, dict)
         return data
 
@@ -387,10 +388,6 @@ def remedy_change(remedy: Candidate, site: AuditedNetwork, repaired: AuditedNetw
         commands_between(before, after, "", (site.plan, repaired.plan), site.variant.profiles)
     )
     return change if change.edits else manual
-
-
-def _names(entry: str, number: int | None) -> list[str]:
-    return [entry] if number is None else [f"{entry}{index}" for index in range(1, number + 1)]
 
 
 def _unused(stem: str, taken: Iterable[str]) -> str:

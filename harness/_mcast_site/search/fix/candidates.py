@@ -62,8 +62,7 @@ def _forward_changes(network: Network) -> Iterator[CandidateChange]:
     """
     changes = tuple(
         (("network", section, name, "forward_firewall", "iptables"), json.dumps([*rules, _ACCEPT_BRIDGED]))
-        for section, entries in (("switches", network.switches), ("bridges", network.bridges))
-        for name, bridge in entries.items()
+        for section, name, bridge in network.switch_entries()
         if bridge.forward_firewall is not None and (rules := bridge.forward_firewall.iptables)
     )
     if changes:
@@ -78,8 +77,7 @@ def _snooping_changes(network: Network) -> Iterator[CandidateChange]:
     """Propose per-VLAN snooping, disabling the bridges' queriers, and disabling snooping."""
     shared = {
         ("network", section, name): bridge
-        for section, entries in (("switches", network.switches), ("bridges", network.bridges))
-        for name, bridge in entries.items()
+        for section, name, bridge in network.switch_entries()
         if bridge.lacks_vlan_snooping and bridge.snooping is not False
     }
     if not shared:
@@ -191,14 +189,13 @@ def _bridges(network: Network) -> Iterator[_Port]:
         if isinstance(link, Link) and link.vlan is not None:
             bridge = next((end for end in link.between if _has_no_vlans(network, end)), link.between[1])
             yield _Port(name=bridge, vlan=link.vlan, place=("network", "links", index, "vlan"))
-    for section in ("switches", "bridges"):
-        for name, switch in getattr(network, section).items():
-            ends = [end.rpartition(".") for end in switch.bond.on] if switch.bond is not None else []
-            vlans = {vlan for _, _, vlan in ends if vlan.isdecimal()}
-            if len(vlans) == 1:
-                words = tuple(f"{on}.{{vlan}}" for on, _, _ in ends)
-                place = ("network", section, name, "bond", "on")
-                yield _Port(name=name, vlan=int(vlans.pop()), place=place, words=words)
+    for section, name, switch in network.switch_entries():
+        ends = [end.rpartition(".") for end in switch.bond.on] if switch.bond is not None else []
+        vlans = {vlan for _, _, vlan in ends if vlan.isdecimal()}
+        if len(vlans) == 1:
+            words = tuple(f"{on}.{{vlan}}" for on, _, _ in ends)
+            place = ("network", section, name, "bond", "on")
+            yield _Port(name=name, vlan=int(vlans.pop()), place=place, words=words)
 
 
 def _has_no_vlans(network: Network, name: str) -> bool:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from _mcast.config.cluster import MAX_LINKS, KnetLink, LinkMode, Transport
-from _mcast.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from _mcast.net.protocols.totem.config import CONSENSUS_FACTOR, TOKEN_COEFFICIENT_S, TOKEN_S, total_token_s
 from _mcast.plan.types.fencing import STARTUP_GRACE_S, FencingKind
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
@@ -21,7 +21,6 @@ _FENCING_TOKENS_S = (*_LONGER_TOKENS_S, 20.0, 30.0)
 _FENCE_DELAY_S = 15.0
 _SHORT_COEFFICIENT_S = 0.125
 """The token coefficient that current releases of Proxmox VE give to new clusters."""
-_CONSENSUS_FACTOR = 1.2
 _SLOW_DETECTION_S = 15.0
 """The failure detection time at or above which shorter timers are proposed."""
 _FIXED_MTUS = (1400, 1000)
@@ -146,7 +145,7 @@ class _Cluster:
         """Propose a shorter token timeout for a slow cluster, and a longer one to tolerate an outage."""
         tool, times = self.tool, self.tool.times
         token_s, step_s = self._configured_s()
-        is_slow = tool.token_s + (times.consensus_s or _CONSENSUS_FACTOR * tool.token_s) >= _SLOW_DETECTION_S
+        is_slow = tool.token_s + (times.consensus_s or CONSENSUS_FACTOR * tool.token_s) >= _SLOW_DETECTION_S
         if is_slow and step_s > _SHORT_COEFFICIENT_S and len(tool.hosts) > 2:
             text = f"set token_coefficient to {_milliseconds(_SHORT_COEFFICIENT_S)} for {tool.name}"
             yield self._change(text, Risk.NONE, self._timers(None, _SHORT_COEFFICIENT_S))
@@ -166,7 +165,7 @@ class _Cluster:
         if fencing is None and tool.transport.needs_multicast:
             return
         for longer_s in choices_s:
-            total_s = (1 + _CONSENSUS_FACTOR) * self._total_s(longer_s, step_s)
+            total_s = (1 + CONSENSUS_FACTOR) * total_token_s(longer_s, step_s, len(self.tool.hosts))
             # The Proxmox watchdog is not fed during a stall, so one failed node could reset all the others.
             if fencing is not None and fencing.kind is FencingKind.PROXMOX and total_s >= fencing.safe_s:
                 return
@@ -203,15 +202,14 @@ class _Cluster:
             )
             yield self._change(text, Risk.SOME, {"fencing": _mapping(keys)}, about)
 
-    def _total_s(self, token_s: float, step_s: float) -> float:
-        return token_s + max(0, len(self.tool.hosts) - 2) * step_s
-
     def _timers(self, token_s: float | None, step_s: float) -> dict[str, str]:
         values = {} if token_s is None else {"token": _milliseconds(token_s)}
         values["token_coefficient"] = _milliseconds(step_s)  # "token" alone would reset the coefficient
         if self.tool.times.consensus_s is not None:
-            total_s = self._total_s(token_s or self.tool.times.token_s or TOKEN_S, step_s)
-            values["consensus"] = _milliseconds(_CONSENSUS_FACTOR * total_s)
+            total_s = total_token_s(
+                token_s or self.tool.times.token_s or TOKEN_S, step_s, len(self.tool.hosts)
+            )
+            values["consensus"] = _milliseconds(CONSENSUS_FACTOR * total_s)
         return values
 
     def unsafe_quorum(self) -> Iterator[CandidateChange]:

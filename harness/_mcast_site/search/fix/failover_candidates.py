@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterator
 
 from _mcast.plan.resolve.device_names import chassis_of, owner_of
+from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate, PrimaryReselect
@@ -72,10 +73,9 @@ def _fast_lacp_rates(network: Network, plan: Plan) -> Iterator[CandidateChange]:
 
 def switch_entry(network: Network, switch: str) -> Place:
     """Return the location of the scenario entry that defines a switch or a bridge."""
-    for section in ("switches", "bridges"):
-        for name, entry in getattr(network, section).items():
-            if switch == name or switch in (f"{name}{number}" for number in range(1, (entry.count or 0) + 1)):
-                return "network", section, name
+    for section, name, entry in network.switch_entries():
+        if switch == name or switch in device_names(name, entry.count):
+            return "network", section, name
     raise KeyError(switch)
 
 

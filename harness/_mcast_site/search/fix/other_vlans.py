@@ -13,6 +13,7 @@ from itertools import chain
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.predict import Prediction
 from _mcast.plan.build import build
+from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.sections.network import Network
@@ -101,10 +102,9 @@ def _probes(network: Network, plan: Plan, changed: set[str], limit: int | None) 
     for entries in (network.bridges, network.switches):
         carriers: dict[int, list[str]] = {}
         for name, entry in sorted(entries.items(), key=lambda item: item[0] not in changed):
-            names = [name] if entry.count is None else [f"{name}{index + 1}" for index in range(entry.count)]
             for vlan, settings in (entry.vlans or {}).items():
                 if vlan not in in_use and settings.private is None:
-                    carriers.setdefault(vlan, []).extend(names)
+                    carriers.setdefault(vlan, []).extend(device_names(name, entry.count))
         for vlan, names in carriers.items():
             devices.setdefault(vlan, []).extend(names[:limit])
     return {vlan: names if len(names) > 1 else names * 2 for vlan, names in sorted(devices.items())}

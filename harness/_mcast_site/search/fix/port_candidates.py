@@ -37,26 +37,25 @@ def port_changes_for(
     """Like ``port_changes``, but for a cluster whose VLANs and sorted UDP ports the caller knows."""
     network = variant.scenario.network
     connected = _connected_ports(network)
-    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, switch in entries.items():
-            place = ("network", section, name)
-            faults = {fault.kind for fault in plan.disconnections if name in {fault.chassis, fault.peer}}
-            ports = {
-                label: port
-                for label, port in switch.ports.items()
-                if any((name, member) in connected for member in (label, *port.members))
-            }
-            yield from _vlan_changes(variant, place, switch, vlans if faults else ())
-            yield from _acl_changes(variant, place, switch, udp_ports)
-            yield from _flag_changes(place, ports)
-            yield from _storm_control_changes(variant, place, switch, vlans)
-            yield from _group_filter_changes(place, switch, ports, vlans)
-            if section == "switches":
-                yield from _mtu_changes(place, ports, switch.mtu or network.mtu, _largest_mtus(plan, vlans))
-            for label, port in ports.items():
-                yield from _state_changes(place, switch, label)
-                if not any(label in channel.members for channel in ports.values()):
-                    yield from _Port(place, label, port).changes(vlans if switch.vlan_aware else (), faults)
+    for section, name, switch in network.switch_entries():
+        place = ("network", section, name)
+        faults = {fault.kind for fault in plan.disconnections if name in {fault.chassis, fault.peer}}
+        ports = {
+            label: port
+            for label, port in switch.ports.items()
+            if any((name, member) in connected for member in (label, *port.members))
+        }
+        yield from _vlan_changes(variant, place, switch, vlans if faults else ())
+        yield from _acl_changes(variant, place, switch, udp_ports)
+        yield from _flag_changes(place, ports)
+        yield from _storm_control_changes(variant, place, switch, vlans)
+        yield from _group_filter_changes(place, switch, ports, vlans)
+        if section == "switches":
+            yield from _mtu_changes(place, ports, switch.mtu or network.mtu, _largest_mtus(plan, vlans))
+        for label, port in ports.items():
+            yield from _state_changes(place, switch, label)
+            if not any(label in channel.members for channel in ports.values()):
+                yield from _Port(place, label, port).changes(vlans if switch.vlan_aware else (), faults)
 
 
 def cluster_vlans(plan: Plan) -> tuple[int, ...]:

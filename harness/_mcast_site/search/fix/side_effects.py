@@ -26,7 +26,7 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
             and bridge.behaviour[Dialect.IGMP].snooping
         ):
             section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
-            place = variant.where(("network", section, bridge.chassis)).problem(reason)
+            place = variant.where(("network", section, bridge.chassis))
             yield AssumptionCode.FIX_SIDE_EFFECT.assumption(
                 file=str(place.file), line=place.line, reason=reason
             )

@@ -7,6 +7,7 @@ from pydantic import BaseModel
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.querier_config import QuerierConfig
+from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
 from _mcast.scenario.sections.network import Link, Network
 from _mcast.scenario.sections.switches import Switch
@@ -76,29 +77,27 @@ def switch_changes(network: Network, plan: Plan) -> Iterator[CandidateChange]:
 
 def _hosts_of_queriers(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     """Propose a router port for a host that drops its bridge's queries because they come from its address."""
-    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, written in entries.items():
-            for host in plan.hosts:
-                if host.name not in network.nodes or host.name in (written.router_ports or ()):
-                    continue
-                bridge = plan.switch(host.switch)
-                if bridge.chassis != name or not bridge.queries_from(host.address):
-                    continue
-                ports = ", ".join((*(written.router_ports or ()), host.name))
-                yield CandidateChange(
-                    text=f"forward all groups on {name} to its own host, {host.name}",
-                    risk=Risk.NONE,
-                    changes=((("network", section, name, "router_ports"), f"[{ports}]"),),
-                )
+    for section, name, written in network.switch_entries():
+        for host in plan.hosts:
+            if host.name not in network.nodes or host.name in (written.router_ports or ()):
+                continue
+            bridge = plan.switch(host.switch)
+            if bridge.chassis != name or not bridge.queries_from(host.address):
+                continue
+            ports = ", ".join((*(written.router_ports or ()), host.name))
+            yield CandidateChange(
+                text=f"forward all groups on {name} to its own host, {host.name}",
+                risk=Risk.NONE,
+                changes=((("network", section, name, "router_ports"), f"[{ports}]"),),
+            )
 
 
 def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:
-    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, written in entries.items():
-            if written.lacks_vlan_snooping:
-                continue  # bridge_changes covers these bridges
-            for place, domains, where in _domains(name, written, plan):
-                yield from _snooping_changes(("network", section, name, *place), domains, where)
+    for section, name, written in network.switch_entries():
+        if written.lacks_vlan_snooping:
+            continue  # bridge_changes covers these bridges
+        for place, domains, where in _domains(name, written, plan):
+            yield from _snooping_changes(("network", section, name, *place), domains, where)
 
 
 def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tuple[PlanSwitch, ...], str]]:
@@ -107,7 +106,7 @@ def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tu
     Each item holds the domain's key path within the definition, the matching switches in the plan, and a
     display name.
     """
-    names = {name} if written.count is None else {f"{name}{number}" for number in range(1, written.count + 1)}
+    names = set(device_names(name, written.count))
     own = [switch for switch in plan.switches if switch.chassis in names]
     called = name if written.count is None else f"{name}1"
     if written.count is not None and written.count > 1:
@@ -227,13 +226,12 @@ def _shorter_query_intervals(network: Network, plan: Plan) -> Iterator[Candidate
 
 def _active_queriers(network: Network, plan: Plan) -> Iterator[tuple[Place, object, QuerierConfig, str]]:
     """Yield the location, scenario value, planned configuration and display name of each querier."""
-    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, written in entries.items():
-            for place, domains, where in _domains(name, written, plan):
-                entry = (written.vlans or {})[int(place[-1])] if place else written
-                for querier in [switch.behaviour[Dialect.IGMP].querier for switch in domains][:1]:
-                    if querier is not None:
-                        yield ("network", section, name, *place), entry.querier, querier, where
+    for section, name, written in network.switch_entries():
+        for place, domains, where in _domains(name, written, plan):
+            entry = (written.vlans or {})[int(place[-1])] if place else written
+            for querier in [switch.behaviour[Dialect.IGMP].querier for switch in domains][:1]:
+                if querier is not None:
+                    yield ("network", section, name, *place), entry.querier, querier, where
     for host in plan.routers:
         if host.name in network.routers and (querying := host.querier.get(Dialect.IGMP)) is not None:
             own = network.routers[host.name].querier

@@ -11,7 +11,8 @@ from dataclasses import dataclass, field
 TOKEN_S = 3.0
 TOKEN_COEFFICIENT_S = 0.65
 """The time, in seconds, added to the token timeout for each node beyond the first two."""
-_CONSENSUS = 1.2
+CONSENSUS_FACTOR = 1.2
+"""The default consensus timeout, as a multiple of the token timeout."""
 _HOLD = 0.8
 
 
@@ -116,7 +117,7 @@ class TotemConfig:
             token_s=token_s,
             retransmit_s=retransmit_s,
             hold_s=max(_HOLD * retransmit_s - 0.01, 0.0),
-            consensus_s=_CONSENSUS * token_s if consensus_s is None else consensus_s,
+            consensus_s=CONSENSUS_FACTOR * token_s if consensus_s is None else consensus_s,
         )
 
 
