@@ -12,8 +12,7 @@ from ..scenario.fields import Moment
 from ..scenario.loader import LoadedVariant, revise_variant
 from ..scenario.profiles import Profile
 from ..scenario.sections.expectations import ClusterState, Expectation, Reports, RouterState, SwitchState
-from ..scenario.source import Mapping, Node, Sequence, parse, put
-from ..scenario.source import items_of as items_of  # noqa: PLC0414  also for fix_changes
+from ..scenario.source import Mapping, Node, Sequence, items_of, parse, put
 from .build import build
 from .control_scope import limit_expectation
 from .resolve.names import ErrorCollector

@@ -9,10 +9,10 @@ from dataclasses import dataclass, replace
 from ..errors import ScenarioError
 from ..scenario.loader import LoadedVariant, revise_variant
 from ..scenario.sections.timeline import Step
-from ..scenario.source import Mapping, Node, is_edit
+from ..scenario.source import Mapping, Node, is_edit, items_of, node_at
 from ..scenario.variant_merging import merge_over, without_keys
 from .build import build
-from .controls import items_of, with_absolute_times, with_duration, with_items
+from .controls import with_absolute_times, with_duration, with_items
 from .resolve.names import ErrorCollector
 from .resolve.times import TimeResolver
 from .types.model import Plan
@@ -93,12 +93,8 @@ def _combined_tree(fix: LoadedVariant, fault: LoadedVariant) -> Mapping:
         repeated = next((entry for entry in own if entry[0] == step), None)
         if repeated is not None:
             own.remove(repeated)
-        steps.append(repeated[1] if repeated is not None and _is_named(repeated[1]) else node)
+        steps.append(repeated[1] if repeated is not None and node_at(repeated[1], "name") else node)
     return with_items(tree, "timeline", (*steps, *(node for _, node in own)))
-
-
-def _is_named(step: Node) -> bool:
-    return isinstance(step, Mapping) and step.get("name") is not None
 
 
 def _edits_timeline(fix: LoadedVariant) -> bool:

@@ -2,13 +2,12 @@
 
 from itertools import pairwise
 
+from _mcast.net.protocols.totem.config import CONSENSUS_FACTOR
 from _mcast.plan.types.fencing import FencingKind
 from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.phrases import format_time
 from .quorum import explain_quorum
-
-_CONSENSUS_FACTOR = 1.2
 
 
 def explain_lost_quorum(
@@ -45,7 +44,7 @@ def explain_timers(history: History, cluster: PlanCorosync, node: str, from_s: f
     pause.
     """
     token_s = cluster.token_s
-    consensus_s = cluster.on(node).times.consensus_s or _CONSENSUS_FACTOR * token_s
+    consensus_s = cluster.on(node).times.consensus_s or CONSENSUS_FACTOR * token_s
     total_s = token_s + consensus_s
     log, slack_s = history.clusters, cluster.period_s + cluster.uneven_s
     before, after = (log.members(cluster.number, node, at_s) for at_s in (from_s, until_s + slack_s))

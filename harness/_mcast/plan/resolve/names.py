@@ -296,16 +296,15 @@ def read_names(network: Network, errors: ErrorCollector) -> Names:
 
     levels: list[tuple[str, ...]] = []
     _check_size(network, errors)
-    for section, devices in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, entry in devices.items():
-            made = expand(section, name, entry.count)
-            if not vlans.keys().isdisjoint(made):  # the VLANs of two entries cannot be planned as one switch
-                errors.raise_all()
-            levels.append(made)
-            if entry.vlans:
-                vlans.update(dict.fromkeys(made, tuple(entry.vlans)))
-                ids = entry.vlans if entry.count else ()
-                several.update({f"{name}.{vlan}": tuple(f"{new}.{vlan}" for new in made) for vlan in ids})
+    for section, name, entry in network.switch_entries():
+        made = expand(section, name, entry.count)
+        if not vlans.keys().isdisjoint(made):  # the VLANs of two entries cannot be planned as one switch
+            errors.raise_all()
+        levels.append(made)
+        if entry.vlans:
+            vlans.update(dict.fromkeys(made, tuple(entry.vlans)))
+            ids = entry.vlans if entry.count else ()
+            several.update({f"{name}.{vlan}": tuple(f"{new}.{vlan}" for new in made) for vlan in ids})
     routers = tuple(new for name in network.routers for new in expand("routers", name, None))
     nodes = [new for name, entry in network.nodes.items() for new in expand("nodes", name, entry.count)]
     interfaces = _interfaces(network, several)
