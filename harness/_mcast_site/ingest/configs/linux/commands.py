@@ -102,12 +102,12 @@ def _command(host: LinuxHost, words: Sequence[str], stanza: str, phase: str, ord
     if obstacle and obstacle.is_certain:
         ineffective = IneffectiveHook(command=command, stanza=stanza, reason=obstacle.reason)
         host.device.ineffective_hooks[host.decision.line.number] = ineffective
-        host.decision.add(LineStatus.NOT_UNDERSTOOD, f"this hook fails at boot, because {obstacle.reason}")
+        host.decision.doubt(f"this hook fails at boot, because {obstacle.reason}")
         return _on_interface(host, stanza, command.interface)
     if not has_known_values(command):
         return _on_interface(host, command.interface)
     if obstacle:
-        host.decision.add(LineStatus.NOT_UNDERSTOOD, obstacle.reason)
+        host.decision.doubt(obstacle.reason)
     return worst_status((_apply(host, command), harmless_if(not command.ignored)))
 
 

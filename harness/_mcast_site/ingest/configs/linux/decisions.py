@@ -85,6 +85,10 @@ class Decision:
             self.impact = Impact.ROUTING
             self.add(LineStatus.WITHOUT_INFLUENCE, _ROUTING_REASON)
 
+    def doubt(self, reason: Note) -> None:
+        """Mark the configuration line as not understood."""
+        self.add(LineStatus.NOT_UNDERSTOOD, reason)
+
     def doubt_if(self, condition: Callable[[], bool], reason: Note) -> None:
         """Register a condition under which the configuration line is marked as not understood.
 
@@ -96,7 +100,7 @@ class Decision:
         """Record the final status of the configuration line in the given ``LineCoverage``."""
         for condition, reason in self.conditions:
             if condition():
-                self.add(LineStatus.NOT_UNDERSTOOD, reason)
+                self.doubt(reason)
         self._classify(coverage)
         if self.fate is LineStatus.NOT_UNDERSTOOD and not self.note:
             text = self.line.text[:400]

@@ -8,9 +8,9 @@ rich rules by priority, denies before it allows, and ends with its target. Forwa
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from ipaddress import ip_network
 from itertools import product
 
+from _mcast.net.addresses import parse_network
 from . import firewalld_names as stock
 from .compiled_rules import ESTABLISHED, INVALID, CompiledFirewall, CompiledRule, Match, Setting, icmp_match
 from .firewalld_files import MAIN_FILE, ConfigFile, Element, InvalidFileError, parse_file
@@ -301,14 +301,14 @@ class _Compiler:
         if not any(destinations.values()):
             return own + included
         address = destinations.get(self._version)
-        restrictions = self._networks([address], "d") if address else []
+        restrictions = self._networks(address, "d") if address else []
         return [(*matches, restriction) for matches, restriction in product(own, restrictions)] + included
 
     def _addresses(self, element: Element, side: str, *, as_range: bool = False) -> list[Match]:
         """Return the alternative matches for a source or a destination. ``side`` is "s" or "d"."""
         is_inverted = element.get("invert").lower() in {"true", "yes"}
         if address := element.get("address"):
-            matches = self._networks([address], side, as_range=as_range)
+            matches = self._networks(address, side, as_range=as_range)
             if is_inverted:
                 return [Match(re.sub(r"(-[sd] |--\w+-range )", r"! \1", match.text)) for match in matches]
             return matches
@@ -321,21 +321,18 @@ class _Compiler:
             return [Match(str(element), is_known=False)]
         matches = []
         for entry in ipset.all("entry"):
-            found = self._networks([entry.text.strip()], side, as_range=as_range)
+            found = self._networks(entry.text.strip(), side, as_range=as_range)
             matches += (replace(match, origins=(entry.source,)) for match in found)
         return matches
 
-    def _networks(self, texts: Iterable[str], side: str, *, as_range: bool = False) -> list[Match]:
-        try:
-            networks = [ip_network(text, strict=False) for text in texts]
-        except ValueError:
-            raise _UnknownError("an address is invalid or is a range") from None
+    def _networks(self, text: str, side: str, *, as_range: bool = False) -> list[Match]:
+        network = parse_network(text)
+        if network is None:
+            raise _UnknownError("an address is invalid or is a range")
+        if network.version != self._version:
+            return []
         option = f"-m iprange --{'src' if side == 's' else 'dst'}-range"
-        return [
-            Match(f"{option} {network[0]}-{network[-1]}" if as_range else f"-{side} {network}")
-            for network in networks
-            if network.version == self._version
-        ]
+        return [Match(f"{option} {network[0]}-{network[-1]}" if as_range else f"-{side} {network}")]
 
 
 def _name(root: Element) -> str:

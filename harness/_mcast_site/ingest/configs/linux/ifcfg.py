@@ -125,7 +125,7 @@ def _files(host: LinuxHost, lines: Sequence[Line]) -> Iterator[_File]:
             is_plain = not line.text.strip() or line.text.lstrip().startswith("#")
         with host.parsing(line) as decision:
             if not is_plain:
-                decision.add(LineStatus.NOT_UNDERSTOOD, "shell code in an ifcfg file is not evaluated")
+                decision.doubt("shell code in an ifcfg file is not evaluated")
                 decision.is_host_wide = True
     if file.settings:
         yield file
@@ -158,7 +158,7 @@ class _Reader:
         if not name:
             for line in self._file.lines.values():
                 note = "the interface name is unknown; add the file name on a line above the file's contents"
-                self._host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
+                self._host.doubt(line, note)
             return
         link = self._host.link(name, self._kind())
         link.is_declared = link.tells_addresses = True

@@ -82,7 +82,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
                 declared[stanza.link.name] = stanza.link
                 aliases |= {name: line for name in value.split()[:1] if ":" in name}
         elif stanza is None:
-            host.decide(line, LineStatus.NOT_UNDERSTOOD, note=UNKNOWN_TEXT)
+            host.doubt(line, UNKNOWN_TEXT)
             host.coverage.limit_quote(line, 0)
         elif key in _UP:
             hooks.append(_Hook(line=line, code=value, stanza=stanza.link.name, phase=key))
@@ -95,7 +95,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
     _name_vlans(host)
     _apply_hooks(host, hooks, list(declared), lines)
     for name in aliases.keys() - started if started else ():
-        host.decide(aliases[name], LineStatus.NOT_UNDERSTOOD, note=_ALIAS_NOT_STARTED)
+        host.doubt(aliases[name], _ALIAS_NOT_STARTED)
     _name_vlans(host)
     _mark_not_started(host, declared, classes)
 
@@ -163,7 +163,7 @@ def _option(host: LinuxHost, stanza: Stanza, line: Line, key: str, value: str) -
                 decision.matters_on_change(_IFUPDOWN2_ONLY)
                 return
             else:
-                decision.add(LineStatus.NOT_UNDERSTOOD, _IFUPDOWN2_ONLY)
+                decision.doubt(_IFUPDOWN2_ONLY)
         fate = parse_option(host, stanza, key, value.strip())
         if (key.replace("_", "-"), value.strip()) == ("bridge-vlan-aware", "yes"):
             stanzas = host.device.tooling.vlan_aware_stanzas
@@ -178,26 +178,15 @@ def _begin(host: LinuxHost, line: Line, key: str, value: str) -> Stanza | None:
     words = value.partition("#")[0].split()
     if key in {"source", "source-directory"}:
         note = INCLUDES_STOCK_FOLDER if _STOCK_INCLUDE.fullmatch(" ".join(words)) else INCLUDES_FILES
-        host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
+        host.doubt(line, note)
     elif key in {"mapping", "rename", "template"}:
-        host.decide(
-            line,
-            LineStatus.NOT_UNDERSTOOD,
-            note="interface mappings, renames and templates are not evaluated",
-        )
+        host.doubt(line, "interface mappings, renames and templates are not evaluated")
     elif key == "no-auto-down":
         host.decide(line, LineStatus.WITHOUT_INFLUENCE, *words)
     elif key == "no-scripts":
-        host.decide(
-            line,
-            LineStatus.NOT_UNDERSTOOD,
-            *words,
-            note="no-scripts prevents bridges and bonds from being set up",
-        )
+        host.doubt(line, "no-scripts prevents bridges and bonds from being set up", *words)
     elif not words or "$" in words[0]:
-        host.decide(
-            line, LineStatus.NOT_UNDERSTOOD, note="the interface name is missing or contains a variable"
-        )
+        host.doubt(line, "the interface name is missing or contains a variable")
     elif key == "vlan":
         match = _VLAN_INTERFACE.match(words[0])
         host.decide(line, used_if(match is not None and not words[1:]), match["over"] if match else words[0])

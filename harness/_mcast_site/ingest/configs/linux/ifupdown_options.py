@@ -5,19 +5,16 @@ ifenslave, vlan and openvswitch-switch. Option names may use hyphens or undersco
 """
 
 import re
-from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from _mcast_site.model.devices import Tunnel
 from _mcast_site.model.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
 from _mcast_site.model.host_settings.tools import Tool
 from ..base.line_coverage import LineStatus
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
-from .decisions import harmless_if, used_if
+from .decisions import used_if
 from .links import OVS, LinkKind, LinuxHost, LinuxLink
-from .ovs_settings import parse_assignments
-from .ovs_settings import parse_vsctl_command as take_ovs_command
-from .shared_rules import bond_option, bridge_option, mac_address
+from .ovs_settings import parse_assignments, parse_vsctl_command
+from .shared_rules import bond_option, bridge_option, mac_address, tunnel_setting
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"
@@ -109,52 +106,45 @@ def parse_option(host: LinuxHost, stanza: Stanza, key: str, value: str) -> LineS
         stanza.metric = value
     if not can_affect_traffic(name) or _DEFAULT_VALUE.fullmatch(f"{name}={value.lower()}"):
         return LineStatus.WITHOUT_INFLUENCE
-    if name in _READERS:
-        return used_if(_READERS[name](host, stanza, value))
-    if name in _VXLAN:
-        return used_if(_of_tunnel(link, _VXLAN[name], value))
-    return _other_option(host, link, name, value)
-
-
-def _other_option(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus:
-    if name in {"hwaddress", "bridge-hw"}:
-        return mac_address(host)
-    if name in {"link-speed", "link-duplex", "link-autoneg", "link-fec"}:
-        return host.decision.matters_on_change("link negotiation is not modelled")
     if name.startswith("bridge-"):
         return _bridge_option(host, link, name.removeprefix("bridge-"), value)
-    if name == "bond-primary-reselect" and value in {"1", "2"}:
-        host.decision.doubt_if(
-            lambda: host.device.tooling.candidates != (Tool.IFUPDOWN,),
-            "ifupdown2 ignores a number here; use better or failure",
-        )
-    if name.startswith("bond-"):
-        fate = bond_option(link, name.removeprefix("bond-"), value)
-        if fate is LineStatus.USED:
-            link.kind = LinkKind.BOND
-            host.expect_kind(link, LinkKind.BOND)
-        return fate
-    if name in {"ovs-options", "ovs-extra"}:
-        return _ovs_arguments(host, link, name, value)
-    if name == "alias":
-        link.description = value.strip('"')
-    return harmless_if(name == "alias")
-
-
-def _bridge_option(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus:
-    if name in _BRIDGE:
-        link.kind = LinkKind.BRIDGE
-        return used_if(parse_bridge_setting(link.bridge, _BRIDGE[name], value, in_seconds=True))
-    if name in _PORT:
-        return used_if(_port(host, link, _PORT[name], value))
-    return bridge_option(host, link, name, value)
+    if name.startswith("bond-") or name == "slaves":
+        return _bond_option(host, link, name.removeprefix("bond-"), value)
+    if name.startswith("ovs-"):
+        return _ovs_option(host, stanza, name.removeprefix("ovs-"), value)
+    return _interface_option(host, stanza, name, value) or _virtual_option(host, link, name, value)
 
 
 def _plain(key: str) -> str:
     return key.lower().replace("_", "-")
 
 
-# --- addresses ----------------------------------------------------------------------------------------------
+# --- interfaces and addresses -------------------------------------------------------------------------------
+
+
+def _interface_option(host: LinuxHost, stanza: Stanza, name: str, value: str) -> LineStatus | None:
+    """Parse an option that any interface can have. Return None for all other options."""
+    link, status = stanza.link, LineStatus.USED
+    match name:
+        case "address":
+            status = used_if(_address(host, stanza, value))
+        case "netmask":
+            _netmask(host, stanza, value)
+        case "mtu":
+            link.mtu = parse_unsigned(value)
+            status = used_if(link.mtu is not None)
+        case "vrf":
+            link.vrf = value
+        case "hwaddress":
+            status = mac_address(host)
+        case "link-speed" | "link-duplex" | "link-autoneg" | "link-fec":
+            status = host.decision.matters_on_change("link negotiation is not modelled")
+        case "alias":
+            link.description = value.strip('"')
+            status = LineStatus.WITHOUT_INFLUENCE
+        case _:
+            return None
+    return status
 
 
 def _address(host: LinuxHost, stanza: Stanza, value: str) -> bool:
@@ -162,13 +152,11 @@ def _address(host: LinuxHost, stanza: Stanza, value: str) -> bool:
     host.add_address(stanza.link, text, stanza.mask, needs_prefix=stanza.link.name != "lo")
     stanza.bare = "" if "/" in text else text
     if stanza.method in {"manual", "dhcp"}:
-        host.decision.add(
-            LineStatus.NOT_UNDERSTOOD, f"ifupdown ignores addresses with the {stanza.method} method"
-        )
+        host.decision.doubt(f"ifupdown ignores addresses with the {stanza.method} method")
     return text == value
 
 
-def _netmask(host: LinuxHost, stanza: Stanza, value: str) -> bool:
+def _netmask(host: LinuxHost, stanza: Stanza, value: str) -> None:
     """Apply a ``netmask`` option to the address that precedes it in the stanza.
 
     If no address precedes the option, the netmask applies to the next address.
@@ -177,68 +165,62 @@ def _netmask(host: LinuxHost, stanza: Stanza, value: str) -> bool:
         stanza.link.addresses.pop()
         host.add_address(stanza.link, stanza.bare, value)
     stanza.bare, stanza.mask = "", value
-    return True
-
-
-def _mtu(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    stanza.link.mtu = parse_unsigned(value)
-    return stanza.link.mtu is not None
-
-
-def _vrf(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    stanza.link.vrf = value
-    return True
-
-
-def _vrf_table(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host, value
-    stanza.link.kind = LinkKind.VRF
-    return True
 
 
 # --- bridges ------------------------------------------------------------------------------------------------
 
 
-def _ports(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    return _members(host, stanza, value, LinkKind.BRIDGE)
+def _bridge_option(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus:
+    if name in _BRIDGE:
+        link.kind = LinkKind.BRIDGE
+        return used_if(parse_bridge_setting(link.bridge, _BRIDGE[name], value, in_seconds=True))
+    if name in _PORT:
+        return used_if(_port(host, link, _PORT[name], value))
+    if name == "ports":
+        return used_if(_members(host, link, value, LinkKind.BRIDGE))
+    if name == "mcqv4src":
+        return used_if(_querier_source(host, value))
+    if name == "hw":
+        return mac_address(host)
+    return _bridge_vlans(host, link, name, value) or bridge_option(host, link, name, value)
 
 
-def _members(host: LinuxHost, stanza: Stanza, value: str, kind: LinkKind) -> bool:
+def _bridge_vlans(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus | None:
+    """Parse a VLAN option of a bridge or a port. Return None for all other options."""
+    is_stored = True
+    match name:
+        case "vlan-aware":
+            on = parse_boolean(value)
+            link.kind, link.vlan_aware = LinkKind.BRIDGE, bool(on)
+            is_stored = on is not None
+        case "vids" | "trunk":
+            link.vlan_lists.extend(value.replace(",", " ").split())
+        case "pvid":
+            link.pvid = parse_unsigned(value)
+            is_stored = link.pvid is not None
+        case "access":
+            link.access = parse_unsigned(value)
+            is_stored = link.access is not None
+        case "port-vids":
+            for port, vids in _pairs(value):
+                host.link(port).vlan_lists = [vids]
+        case "port-pvids":
+            for port, vid in _pairs(value):
+                host.link(port).pvid = parse_unsigned(vid)
+                is_stored &= vid.isdecimal()
+        case _:
+            return None
+    return used_if(is_stored)
+
+
+def _members(host: LinuxHost, link: LinuxLink, value: str, kind: LinkKind) -> bool:
     names = port_names(host, value)
-    stanza.link.kind = kind
-    stanza.link.members.update(dict.fromkeys(names or ()))
-    stanza.link.tells_members &= names is not None
+    link.kind = kind
+    link.members.update(dict.fromkeys(names or ()))
+    link.tells_members &= names is not None
     host.decision.interfaces.update(dict.fromkeys(names or ()))
     host.decision.is_host_wide |= names is None
     return names is not None
-
-
-def _vlan_aware(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    on = parse_boolean(value)
-    stanza.link.kind = LinkKind.BRIDGE
-    stanza.link.vlan_aware = bool(on)
-    return on is not None
-
-
-def _vids(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    stanza.link.vlan_lists.extend(value.replace(",", " ").split())
-    return True
-
-
-def _pvid(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    stanza.link.pvid = parse_unsigned(value)
-    return stanza.link.pvid is not None
-
-
-def _access(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    stanza.link.access = parse_unsigned(value)
-    return stanza.link.access is not None
 
 
 def _port(host: LinuxHost, link: LinuxLink, name: str, value: str) -> bool:
@@ -247,25 +229,6 @@ def _port(host: LinuxHost, link: LinuxLink, name: str, value: str) -> bool:
         return parse_port_setting(link.port, name, value)
     taken = [parse_port_setting(host.link(port).port, name, setting) for port, setting in _pairs(value)]
     return all(taken)
-
-
-def _port_vids(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del stanza
-    for port, vids in _pairs(value):
-        host.link(port).vlan_lists = [vids]
-    return True
-
-
-def _port_pvids(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del stanza
-    for port, vid in _pairs(value):
-        host.link(port).pvid = parse_unsigned(vid)
-    return all(vid.isdecimal() for _, vid in _pairs(value))
-
-
-def _querier_sources(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del stanza
-    return _querier_source(host, value)
 
 
 def _querier_source(host: LinuxHost, value: str) -> bool:
@@ -285,69 +248,92 @@ def _pairs(value: str) -> list[tuple[str, str]]:
 # --- bonds, VLANs, VXLANs -----------------------------------------------------------------------------------
 
 
-def _slaves(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    return _members(host, stanza, value, LinkKind.BOND)
+def _bond_option(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus:
+    if name in {"slaves", "ports"}:
+        return used_if(_members(host, link, value, LinkKind.BOND))
+    if name == "master":
+        if value and value != "none":
+            host.join(value, link.name, LinkKind.BOND)
+        return used_if(bool(value))
+    if name == "primary-reselect" and value in {"1", "2"}:
+        host.decision.doubt_if(
+            lambda: host.device.tooling.candidates != (Tool.IFUPDOWN,),
+            "ifupdown2 ignores a number here; use better or failure",
+        )
+    status = bond_option(link, name, value)
+    if status is LineStatus.USED:
+        link.kind = LinkKind.BOND
+        host.expect_kind(link, LinkKind.BOND)
+    return status
 
 
-def _master(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    if value and value != "none":
-        host.join(value, stanza.link.name, LinkKind.BOND)
-    return bool(value)
+def _virtual_option(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus:
+    """Parse an option of a VLAN interface, a VXLAN tunnel, a veth pair or a VRF."""
+    match name:
+        case "vlan-raw-device":
+            link.over = value
+            reason = "the VLAN ID of this interface is unknown"
+            host.decision.doubt_if(lambda: link.kind is LinkKind.PLAIN, reason)
+        case "vlan-id":
+            link.kind, link.vlan = LinkKind.VLAN, parse_unsigned(value)
+            return used_if(link.vlan is not None)
+        case "vxlan-id":
+            link.kind = LinkKind.VXLAN
+            return tunnel_setting(link, "vni", value)
+        case _ if name in _VXLAN:
+            return _of_tunnel(link, _VXLAN[name], value)
+        case "veth-peer-name" if value:
+            link.peer, host.link(value).peer = value, link.name
+        case "vrf-table":
+            link.kind = LinkKind.VRF
+        case _:
+            return LineStatus.NOT_UNDERSTOOD
+    return LineStatus.USED
 
 
-def _raw_device(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    stanza.link.over = value
-    host.decision.doubt_if(
-        lambda: stanza.link.kind is LinkKind.PLAIN, "the VLAN ID of this interface is unknown"
-    )
-    return True
-
-
-def _vlan_id(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    stanza.link.kind, stanza.link.vlan = LinkKind.VLAN, parse_unsigned(value)
-    return stanza.link.vlan is not None
-
-
-def _veth_peer(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    if value:
-        stanza.link.peer, host.link(value).peer = value, stanza.link.name
-    return bool(value)
-
-
-def _tunnel(link: LinuxLink) -> Tunnel:
-    link.kind = LinkKind.VXLAN
-    link.tunnel = link.tunnel or Tunnel(name=link.name)
-    return link.tunnel
-
-
-def _of_tunnel(link: LinuxLink, name: str, value: str) -> bool:
+def _of_tunnel(link: LinuxLink, name: str, value: str) -> LineStatus:
     """Store a VXLAN tunnel option.
 
     Remote endpoints accumulate, so they may be listed on one line or on several lines.
     """
-    tunnel = _tunnel(link)
-    before = [tunnel.remote] if name == "remote" and tunnel.remote else []
-    if len(tunnel.remote) > _MAX_LENGTH:
-        return False
-    setattr(tunnel, name, ", ".join((*before, *value.split())))
-    return True
-
-
-def _vxlan_id(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    del host
-    _tunnel(stanza.link).vni = parse_unsigned(value)
-    return parse_unsigned(value) is not None
+    link.kind = LinkKind.VXLAN
+    remote = link.tunnel.remote if link.tunnel else ""
+    if len(remote) > _MAX_LENGTH:
+        return LineStatus.NOT_UNDERSTOOD
+    before = [remote] if name == "remote" and remote else []
+    return tunnel_setting(link, name, ", ".join((*before, *value.split())))
 
 
 # --- Open vSwitch -------------------------------------------------------------------------------------------
 
 
+def _ovs_option(host: LinuxHost, stanza: Stanza, name: str, value: str) -> LineStatus:
+    link = stanza.link
+    match name:
+        case "type":
+            is_stored = _ovs_type(host, stanza, value)
+        case "bridge":
+            is_stored = _ovs_bridge(host, stanza, value)
+        case "ports":
+            link.ovs_ports += value.split()
+            is_stored = _members(host, link, value, LinkKind.BRIDGE)
+        case "bonds":
+            is_stored = _members(host, link, value, LinkKind.BOND)
+        case "mtu":
+            link.mtu = parse_unsigned(value)
+            is_stored = link.mtu is not None
+        case "options" | "extra":
+            return _ovs_arguments(host, link, name, value)
+        case _:
+            is_stored = False
+    return used_if(is_stored)
+
+
 def _ovs_arguments(host: LinuxHost, link: LinuxLink, name: str, value: str) -> LineStatus:
     """Parse the commands of ``ovs_extra``, or the columns that ``ovs_options`` sets for a bridge or port."""
     words = value.replace("${IFACE}", link.name).replace("$IFACE", link.name).replace('"', "").split()
-    if name == "ovs-extra":
-        return take_ovs_command(host, words)
+    if name == "extra":
+        return parse_vsctl_command(host, words)
     return parse_assignments(link, words, is_bridge=link.kind is LinkKind.BRIDGE)
 
 
@@ -383,42 +369,6 @@ def _is_orphaned(stanza: Stanza, bridge: LinuxLink) -> bool:
     """Return whether a bond, or a port with an address, may not be attached to its Open vSwitch bridge."""
     is_unlisted = bridge.is_declared and stanza.link.name not in bridge.ovs_ports
     return bool(stanza.link.addresses or stanza.link.members) and (is_unlisted or not stanza.ovs_type)
-
-
-def _ovs_ports(host: LinuxHost, stanza: Stanza, value: str) -> bool:
-    stanza.link.ovs_ports += value.split()
-    return _ports(host, stanza, value)
-
-
-_READERS: dict[str, Callable[[LinuxHost, Stanza, str], bool]] = {
-    "address": _address,
-    "netmask": _netmask,
-    "mtu": _mtu,
-    "vrf": _vrf,
-    "vrf-table": _vrf_table,
-    "bridge-ports": _ports,
-    "bridge-vlan-aware": _vlan_aware,
-    "bridge-vids": _vids,
-    "bridge-trunk": _vids,
-    "bridge-pvid": _pvid,
-    "bridge-access": _access,
-    "bridge-port-vids": _port_vids,
-    "bridge-port-pvids": _port_pvids,
-    "bridge-mcqv4src": _querier_sources,
-    "bond-slaves": _slaves,
-    "bond-ports": _slaves,
-    "slaves": _slaves,
-    "bond-master": _master,
-    "vlan-raw-device": _raw_device,
-    "vlan-id": _vlan_id,
-    "veth-peer-name": _veth_peer,
-    "vxlan-id": _vxlan_id,
-    "ovs-type": _ovs_type,
-    "ovs-bridge": _ovs_bridge,
-    "ovs-ports": _ovs_ports,
-    "ovs-bonds": _slaves,
-    "ovs-mtu": _mtu,
-}
 
 
 # Expansion of ifupdown interface lists, which contain names or patterns such as ``glob swp1-4.100``.

@@ -30,7 +30,7 @@ from .keyfile_omissions import (
     setting,
 )
 from .keyfile_values import is_ignored_boolean, is_invalid, is_safe, states_default
-from .links import LinkKind, LinuxHost, LinuxLink
+from .links import KINDS, LinkKind, LinuxHost, LinuxLink
 from .shared_rules import (
     bond_option,
     bridge_option,
@@ -43,14 +43,7 @@ from .shared_rules import (
 )
 from .static_routes import DEFAULT, add_route, network_manager_metric
 
-KINDS = {
-    "bridge": LinkKind.BRIDGE,
-    "bond": LinkKind.BOND,
-    "vlan": LinkKind.VLAN,
-    "vxlan": LinkKind.VXLAN,
-    "vrf": LinkKind.VRF,
-    "ovs-bridge": LinkKind.BRIDGE,
-}
+CONNECTION_KINDS = {**KINDS, "ovs-bridge": LinkKind.BRIDGE}
 _PLAIN_TYPES = frozenset({*ETHERNET, "loopback"})
 _WITHOUT_ADDRESSES = frozenset({"disabled", "ignore", "link-local"})
 _REFERENCES = frozenset({"master", "controller", "parent"})
@@ -176,7 +169,7 @@ def read_files(host: LinuxHost, found: Iterable[Sequence[IniSection]]) -> None:
         if link is not None and not connection_type(file).startswith("ovs-"):
             if link.name in configured:
                 note = "this interface has several connection profiles, and their settings were merged"
-                host.decide(file[0].line, LineStatus.NOT_UNDERSTOOD, link.name, note=note)
+                host.doubt(file[0].line, note, link.name)
             configured.add(link.name)
             _require_leases(host, link, file)
 
@@ -217,14 +210,14 @@ def _declared(host: LinuxHost, file: Sequence[IniSection], names: dict[str, str]
     if not name or not any(section.name == "connection" for section in file):
         return None
     kind = connection_type(file)
-    link = host.link(name, KINDS.get(kind))
+    link = host.link(name, CONNECTION_KINDS.get(kind))
     link.is_declared = link.tells_addresses = True
     if kind == "ovs-bridge":
         link.as_ovs()
     elif kind == "bridge":
         link.bridge.setdefault("stp", True)  # NetworkManager's default
     if master := controller(file):
-        host.join(names.get(master, master), name, KINDS.get(port_type(file), LinkKind.BRIDGE))
+        host.join(names.get(master, master), name, CONNECTION_KINDS.get(port_type(file), LinkKind.BRIDGE))
     return link
 
 
@@ -242,12 +235,8 @@ def _take(
             _add_routes(host, link, section, key, value)
         elif (section.name, key) == ("connection", "zone"):
             host.device.zones[link.name] = value
-    if (
-        key in {"dns", "dns-search"}
-        and value
-        and section.last("method") in {"disabled", "ignore", "link-local"}
-    ):
-        host.decision.add(LineStatus.NOT_UNDERSTOOD, f"NetworkManager rejects {key} with this method")
+    if key in {"dns", "dns-search"} and value and section.last("method") in _WITHOUT_ADDRESSES:
+        host.decision.doubt(f"NetworkManager rejects {key} with this method")
     if _is_irrelevant(section, entry):
         return LineStatus.WITHOUT_INFLUENCE
     if link is None:
@@ -270,10 +259,10 @@ def _connection(
                 LineStatus.USED if value in references or value == link.name else LineStatus.WITHOUT_INFLUENCE
             )
         case "type":
-            host.expect_kind(link, KINDS.get(value))
-            return used_if(value in KINDS or value in _PLAIN_TYPES)
+            host.expect_kind(link, CONNECTION_KINDS.get(value))
+            return used_if(value in CONNECTION_KINDS or value in _PLAIN_TYPES)
         case "slave-type" | "port-type":
-            return used_if(value in KINDS)
+            return used_if(value in CONNECTION_KINDS)
         case "autoconnect":
             if not parse_boolean(value):
                 link.options["autostart"] = False

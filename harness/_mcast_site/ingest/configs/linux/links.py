@@ -55,6 +55,10 @@ class LinkKind(Enum):
     VRF = "vrf"
 
 
+KINDS = {kind.value: kind for kind in LinkKind if kind is not LinkKind.PLAIN}
+"""The types of virtual interfaces, by their names in iproute2."""
+
+
 @dataclass(slots=True, kw_only=True)
 class LinuxLink:
     """A network interface of a Linux host. ``members`` are the ports of a bridge or the members of a bond.
@@ -150,6 +154,10 @@ class LinuxHost:
             yield self._current
         finally:
             self._current = None
+
+    def doubt(self, line: Line, reason: str, *names: str) -> None:
+        """Mark a configuration line as not understood. ``names`` are the interfaces that it configures."""
+        self.decide(line, LineStatus.NOT_UNDERSTOOD, *names, note=reason)
 
     def decide(self, line: Line, fate: LineStatus, *names: str, note: str = "") -> None:
         """Record the coverage status of a configuration line or one of its settings.
@@ -254,7 +262,8 @@ def finish(host: LinuxHost) -> None:
     for decision in host.decisions.values():
         decision.write(host.coverage)
     for link in tuple(host.links.values()):
-        _BUILDERS[link.kind](host, link)
+        if link.kind is not LinkKind.VRF:  # A VRF device carries no multicast itself.
+            _BUILDERS[link.kind](host, link)
         if link.vlan is not None:
             device.named.add(link.vlan)
     _without_bridge(host)
@@ -535,18 +544,12 @@ def _plain(host: LinuxHost, link: LinuxLink) -> None:
     _routed(host, link)
 
 
-def _vrf(host: LinuxHost, link: LinuxLink) -> None:
-    """Ignore a VRF device, which carries no multicast itself."""
-    del host, link
-
-
 _BUILDERS = {
     LinkKind.PLAIN: _plain,
     LinkKind.BRIDGE: _bridge,
     LinkKind.BOND: _bond,
     LinkKind.VLAN: _vlan,
     LinkKind.VXLAN: _vxlan,
-    LinkKind.VRF: _vrf,
 }
 
 

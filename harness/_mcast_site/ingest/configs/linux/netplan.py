@@ -14,10 +14,10 @@ from pathlib import Path
 import yaml
 
 from _mcast.errors import ScenarioError
+from _mcast.net.addresses import try_parse
 from _mcast.scenario.source import node as tree
 from _mcast.scenario.source.reader import parse
 from _mcast_site.ingest.outputs.base.text import Line
-from _mcast_site.model.devices import Tunnel
 from _mcast_site.model.host_settings.table import BOND_OPTIONS
 from _mcast_site.model.host_settings.tools import Tool
 from ..base.line_coverage import LineStatus
@@ -26,7 +26,7 @@ from ..base.notes import CodedNote, NoteCode
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import Decision, harmless_if, used_if
 from .links import LinkKind, LinuxHost, LinuxLink
-from .shared_rules import bridge_option, mac_address, named_bond_option, route
+from .shared_rules import bridge_option, mac_address, named_bond_option, route, tunnel_setting
 from .static_routes import DEFAULT, add_route
 
 _KINDS = {
@@ -66,7 +66,7 @@ _ROUTE_KEYS = frozenset(
     {"to", "via", "from", "on-link", "metric", "type", "scope", "table", "mtu", "congestion-window"}
     | {"advertised-receive-window", "advertised-mss"}
 )
-_VXLAN = {"local": "local", "remote": "remote", "link": "over"}
+_VXLAN = {"id": "vni", "local": "local", "remote": "remote", "link": "over"}
 
 
 def read(host: LinuxHost, lines: Sequence[Line]) -> None:
@@ -80,7 +80,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
     for line, name in references:
         if name not in host.links or not host.links[name].is_declared:
             note = f"netplan rejects the configuration unless another file defines {name}"
-            host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
+            host.doubt(line, note)
     _apply_renderer(host)
 
 
@@ -229,7 +229,7 @@ class _Reader:
                         entries = item.entries if isinstance(item, tree.Mapping) else ()
                         _add_route(self._host, link, {entry.text: _text(child) for entry, child in entries})
                         if any(entry.text not in _ROUTE_KEYS for entry, _ in entries):
-                            decision.add(LineStatus.NOT_UNDERSTOOD, "this route has an unknown key")
+                            decision.doubt("this route has an unknown key")
             else:
                 with self._parsing(key, value, link.name) as decision:
                     decision.add(self._setting(link, key.text, value))
@@ -238,11 +238,9 @@ class _Reader:
         texts = [scalar.text for scalar, _ in _scalars(node)]
         text = _text(node)
         if key not in _COMMON_KEYS and get_close_matches(key, _COMMON_KEYS, cutoff=0.85):
-            self._host.decision.add(LineStatus.NOT_UNDERSTOOD, CodedNote(NoteCode.MISSPELT_KEY, key))
+            self._host.decision.doubt(CodedNote(NoteCode.MISSPELT_KEY, key))
         if not _has_valid_type(key, node):
-            self._host.decision.add(
-                LineStatus.NOT_UNDERSTOOD, f"netplan requires another type of value for {key}"
-            )
+            self._host.decision.doubt(f"netplan requires another type of value for {key}")
         match key:
             case "interfaces":
                 self._refer(node)
@@ -304,10 +302,9 @@ def _has_valid_type(key: str, node: tree.Node) -> bool:
 def _is_name_server_list(key: str, node: tree.Node) -> bool:
     if not isinstance(node, tree.Sequence):
         return False
-    try:
-        return key == "search" or (key == "addresses" and all(ip_address(_text(item)) for item in node.items))
-    except ValueError:
-        return False
+    if key == "addresses":
+        return all(try_parse(ip_address, _text(item)) for item in node.items)
+    return key == "search"
 
 
 def _add_route(host: LinuxHost, link: LinuxLink, values: dict[str, str]) -> None:
@@ -350,7 +347,7 @@ def _other_setting(host: LinuxHost, link: LinuxLink, key: str, texts: Sequence[s
         return harmless_if("use-mtu" not in texts)
     if key in _HARMLESS:
         return LineStatus.WITHOUT_INFLUENCE
-    return used_if(link.kind is LinkKind.VXLAN and _of_tunnel(link, key, text))
+    return _of_tunnel(link, key, text) if link.kind is LinkKind.VXLAN else LineStatus.NOT_UNDERSTOOD
 
 
 def _ovs_parameter(link: LinuxLink, key: str, text: str) -> LineStatus:
@@ -395,14 +392,9 @@ def _scalars(node: tree.Node) -> Iterator[tuple[tree.Scalar, bool]]:
                 waiting.extend(((value, False), (key, True)))
 
 
-def _of_tunnel(link: LinuxLink, key: str, text: str) -> bool:
-    link.tunnel = link.tunnel or Tunnel(name=link.name)
+def _of_tunnel(link: LinuxLink, key: str, text: str) -> LineStatus:
+    status = tunnel_setting(link, _VXLAN.get(key, ""), text)
     if key == "mode":
         link.kind = LinkKind.VXLAN if text == "vxlan" else LinkKind.PLAIN
-        return text == "vxlan"
-    if key == "id":
-        link.tunnel.vni = parse_unsigned(text)
-        return link.tunnel.vni is not None
-    if key in _VXLAN:
-        setattr(link.tunnel, _VXLAN[key], text)
-    return key in _VXLAN
+        return used_if(text == "vxlan")
+    return status

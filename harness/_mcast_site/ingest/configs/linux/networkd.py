@@ -15,18 +15,11 @@ from ..base.line_coverage import LineStatus, worst_status
 from ..syntax.ini import Entry, IniSection, sections
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
 from .decisions import Decision, used_if
-from .links import LinkKind, LinuxHost, LinuxLink
+from .links import KINDS, LinkKind, LinuxHost, LinuxLink
 from .option_effects import rule_for
 from .shared_rules import bridge_option, bridge_setting, mac_address, named_bond_option, route, tunnel_setting
 from .static_routes import DEFAULT, add_route
 
-_KINDS = {
-    "bridge": LinkKind.BRIDGE,
-    "bond": LinkKind.BOND,
-    "vlan": LinkKind.VLAN,
-    "vxlan": LinkKind.VXLAN,
-    "vrf": LinkKind.VRF,
-}
 _BRIDGE = {row.networkd: row.keyword for row in BRIDGE_OPTIONS.values() if row.networkd}
 _BRIDGE["IGMPVersion"] = _BRIDGE["MulticastIGMPVersion"]
 _PORT = {row.networkd: row.keyword for row in PORT_OPTIONS.values()}
@@ -57,7 +50,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
         names = _matched(host, file) if netdev is None else ()
         subjects = names if link is None else (link.name,)
         if any(fnmatchcase(name, earlier) for name in names[:_MAX_SUBJECTS] for earlier in claimed):
-            host.decide(file[0].line, LineStatus.NOT_UNDERSTOOD, note=_SHADOWED)
+            host.doubt(file[0].line, _SHADOWED)
         claimed += names[:_MAX_SUBJECTS]
         for section in file:
             _static_group(host, names, section)
@@ -145,7 +138,7 @@ def _declared(host: LinuxHost, netdev: IniSection) -> LinuxLink | None:
     name = netdev.last("Name")
     if not name:
         return None
-    link = host.link(name, _KINDS.get(netdev.last("Kind").lower(), LinkKind.PLAIN))
+    link = host.link(name, KINDS.get(netdev.last("Kind").lower(), LinkKind.PLAIN))
     link.is_declared = True
     return link
 
@@ -161,8 +154,8 @@ def _of_netdev(host: LinuxHost, link: LinuxLink | None, section: IniSection, ent
                 host.device.tooling.handed_down_mtus[link.name] = link.mtu
         case "NetDev", "MACAddress":
             fate = mac_address(host)
-        case "NetDev", "Kind" if value.lower() in _KINDS:
-            host.expect_kind(link, _KINDS[value.lower()])
+        case "NetDev", "Kind" if value.lower() in KINDS:
+            host.expect_kind(link, KINDS[value.lower()])
             fate = LineStatus.USED
         case "NetDev", _:
             fate = used_if(key == "Name" and bool(section.last("Kind")))
@@ -290,12 +283,12 @@ def _network(host: LinuxHost, link: LinuxLink, key: str, value: str) -> bool:
         case _ if not value:  # an empty value resets settings from earlier files
             return False
         case "Bridge" | "Bond":
-            host.join(value, link.name, _KINDS[key.lower()])
+            host.join(value, link.name, KINDS[key.lower()])
         case "PrimarySlave" if (on := parse_boolean(value)) is not None:
             link.is_primary = on
         case "VLAN" | "VXLAN":
             for name in value.split():
-                host.link(name, _KINDS[key.lower()]).over = link.name
+                host.link(name, KINDS[key.lower()]).over = link.name
         case "VRF":
             link.vrf = value
         case "Address":

@@ -12,7 +12,7 @@ from ..base.line_coverage import LineStatus
 from ..syntax.ini import Entry, IniSection
 from .bridge_settings import parse_unsigned
 from .decisions import harmless_if
-from .keyfiles import KINDS, read_files
+from .keyfiles import CONNECTION_KINDS, read_files
 from .links import LinkKind, LinuxHost, LinuxLink, address
 from .static_routes import DEFAULT, add_route, network_manager_metric
 
@@ -60,9 +60,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
             elif (device := _DEVICE.match(line.text)) is not None:
                 link, is_used = host.link(device["name"]), True
                 if device["state"] not in {"connected", "unmanaged"}:
-                    decision.add(
-                        LineStatus.NOT_UNDERSTOOD, "the interface is not connected, which is not modelled"
-                    )
+                    decision.doubt("the interface is not connected, which is not modelled")
             else:
                 is_used = link is not None and line.text[:1].isspace() and _detail_line(host, link, text)
             if link is not None:
@@ -103,8 +101,8 @@ def _device_line(host: LinuxHost, link: LinuxLink, key: str, value: str) -> bool
     match key:
         case "GENERAL.DEVICE":
             pass
-        case "GENERAL.TYPE" if value in KINDS:
-            link.kind = KINDS[value]
+        case "GENERAL.TYPE" if value in CONNECTION_KINDS:
+            link.kind = CONNECTION_KINDS[value]
         case "GENERAL.MTU" if value.isdecimal():
             link.mtu = parse_unsigned(value)
         case "IP4.ADDRESS" | "IP6.ADDRESS":
@@ -139,7 +137,7 @@ def _detail_line(host: LinuxHost, link: LinuxLink, text: str) -> bool:
         host.join(master, link.name, host.link(master).kind if master in host.links else LinkKind.BRIDGE)
     elif size := _MTU.search(text):
         link.mtu = int(size[1])
-        link.kind = KINDS.get(detail["kind"], link.kind)
+        link.kind = CONNECTION_KINDS.get(detail["kind"], link.kind)
     return detail["kind"] is None or text.endswith(f" mtu {link.mtu}")
 
 

@@ -120,9 +120,7 @@ def _show(host: LinuxHost, lines: Sequence[Line]) -> None:
             _columns(host, bridge, below, is_bridge=True)
         elif bridge is None or (port is None and keyword == "Interface"):
             for orphan in (line, *below):
-                host.decide(
-                    orphan, LineStatus.NOT_UNDERSTOOD, note="this line is not inside a Bridge or Port block"
-                )
+                host.doubt(orphan, "this line is not inside a Bridge or Port block")
         elif keyword == "Port":
             port = host.link(name)
             if name != bridge.name:

@@ -76,9 +76,8 @@ def parse_column(link: LinuxLink, column: str, value: str, *, is_bridge: bool) -
         pairs = _PAIR.findall(value)
         fates = [parse_column(link, f"{column}:{key}", text, is_bridge=is_bridge) for key, text in pairs]
         return worst_status(fates) if len(pairs) == value.count("=") > 0 else LineStatus.NOT_UNDERSTOOD
-    if value not in {"[]", "{}"} and (parse_bridge_column if is_bridge else parse_port_column)(
-        link, column, value
-    ):
+    store = parse_bridge_column if is_bridge else parse_port_column
+    if value not in {"[]", "{}"} and store(link, column, value):
         return LineStatus.USED
     return harmless_if(not can_affect_traffic(column) or _DEFAULT_VALUE.fullmatch(f"{column}={value}"))
 
@@ -101,11 +100,7 @@ def parse_bridge_column(link: LinuxLink, column: str, value: str) -> bool:
     if column == "fail_mode" and value.strip("[]"):
         link.bridge["fail_mode"] = value
         return True
-    if column == "other_config":
-        pairs = {key: value} if key else dict(_PAIR.findall(value))
-        taken = [_other(link, *pair) for pair in pairs.items()]
-        return any(taken)
-    return False
+    return column == "other_config" and _other(link, key, value)
 
 
 def _other(link: LinuxLink, key: str, value: str) -> bool:
@@ -142,7 +137,6 @@ def parse_port_column(link: LinuxLink, column: str, value: str) -> bool:
     Return False if the column contains no known setting.
     """
     column, _, key = column.partition(":")
-    value = value.strip('"')
     number = parse_unsigned(value)
     if column == "tag" and number is not None:
         link.access = number

@@ -26,7 +26,7 @@ from ..base.platform import Platform
 from .bridge_settings import parse_port_setting, parse_unsigned
 from .commands import parse_bridge_pair
 from .decisions import used_if
-from .links import DOWN, LinkKind, LinuxHost, finish
+from .links import DOWN, KINDS, LinuxHost, finish
 from .shared_rules import bond_option, route
 from .static_routes import add_route
 
@@ -35,7 +35,6 @@ RUNNING_STATE = Platform(
 )
 """The platform of a device that ``build_device`` returns. It has no text format."""
 _USED, _UNKNOWN = LineStatus.USED, LineStatus.NOT_UNDERSTOOD
-_KINDS = {kind.value: kind for kind in LinkKind}
 _PLAIN_KINDS = frozenset({"", "veth", "tun", "dummy"})
 SHAPERS = frozenset({"netem", "tbf", "htb", "hfsc", "cake", "blackhole", "plug", "ingress", "clsact"})
 _MAIN_PRIORITY = 32766
@@ -194,9 +193,9 @@ class _Builder:
         identity = options if kind == "vxlan" else {"id": str(interface.vlan)} if kind == "vlan" else {}
         command = f"ip link add {f'link {over} ' if over else ''}name {name} type {kind}"
         command += "".join(f" {key} {value}" for key, value in identity.items())
-        note = "" if kind in _KINDS else f"{kind} interfaces are not modelled"
-        if self._write(command, name, status=used_if(kind in _KINDS), note=note):
-            link = self._host.link(name, _KINDS.get(kind))
+        note = "" if kind in KINDS else f"{kind} interfaces are not modelled"
+        if self._write(command, name, status=used_if(kind in KINDS), note=note):
+            link = self._host.link(name, KINDS.get(kind))
             link.over, link.vlan = over, interface.vlan
             if kind == "vxlan":
                 ends = {key: options.get(key, "") for key in ("local", "remote", "group")}
@@ -216,7 +215,7 @@ class _Builder:
             link.default_pvid = parse_unsigned(value) or None
             return _USED
         if key == "mcast_vlan_snooping":
-            self._host.decision.add(_UNKNOWN, "the multicast settings of each VLAN are unknown")
+            self._host.decision.doubt("the multicast settings of each VLAN are unknown")
         return parse_bridge_pair(self._host, link, key, value)
 
     def _store_port_option(self, name: str, key: str, value: str) -> LineStatus:

@@ -8,8 +8,9 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum
-from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
+from ipaddress import IPv4Network, IPv6Network, ip_address
 
+from _mcast.net.addresses import parse_network, try_parse
 from _mcast.secrets import HIDDEN
 from .rules import (
     ADDRESS,
@@ -289,11 +290,9 @@ class _Parser:
 def _network(text: str) -> Network:
     """Parse the address of an alias or of an entry in an IP set, which may have host bits."""
     match = re.fullmatch(rf"({ADDRESS})(?:/\d+)?", text)
-    try:
-        ip_address(match[1] if match else "")
-    except ValueError:
-        raise SkippedLineError("the address or prefix is invalid") from None
-    try:
-        return ip_network(text, strict=False)
-    except ValueError:
-        raise UnsupportedLineError("the kernel rejects this prefix length, so no change is loaded") from None
+    if match is None or try_parse(ip_address, match[1]) is None:
+        raise SkippedLineError("the address or prefix is invalid")
+    network = parse_network(text)
+    if network is None:
+        raise UnsupportedLineError("the kernel rejects this prefix length, so no change is loaded")
+    return network

@@ -30,8 +30,8 @@ _NEIGHBOUR_DISCOVERY = {"in": ("133", "134", "135", "136"), "out": ("133", "135"
 _DHCP_PORTS = {4: (67, 68), 6: (547, 546)}
 """The ports of the server and of the client, by IP version."""
 _ICMP_OPTIONS = {str(ICMP): "--icmp-type", str(ICMPV6): "--icmpv6-type"}
-_ICMP_ERRORS = {4: (str(ICMP), ("3/4", "11")), 6: (str(ICMPV6), ("1", "2", "3"))}
-"""The protocol and the types of the error messages that pass even if the policy is to drop."""
+_ICMP_ERRORS = {4: ("3/4", "11"), 6: ("1", "2", "3")}
+"""The types of the error messages that pass even if the policy is to drop."""
 _NFTABLES_ICMP_ERRORS = {4: ("3", "4", "11"), 6: ("1", "2", "3", "4")}
 _NFTABLES_NEIGHBOUR_DISCOVERY = {"in": ("133", "134", "135", "136", "137"), "out": ("133", "135", "136")}
 _NFTABLES_NOISE = (
@@ -225,9 +225,8 @@ class _Compiler:
     def _policy(self, direction: str, file: FirewallFile) -> Iterator[CompiledRule]:
         key = f"policy_{direction}"
         if file.option(key, "drop" if direction == "in" else "accept") != "accept":
-            protocol, kinds = _ICMP_ERRORS[self._version]
-            for kind in kinds:
-                yield CompiledRule(direction, (_service_match(Service(protocol, kind)),), True)
+            for kind in _ICMP_ERRORS[self._version]:
+                yield CompiledRule(direction, (icmp_match(self._version, kind),), True)
             origins = (file.options[key][1],) if key in file.options else ()
             yield CompiledRule(direction, (), False, (*origins, *self._switches), is_policy=True)
 
