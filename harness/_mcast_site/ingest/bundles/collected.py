@@ -3,14 +3,16 @@
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from datetime import datetime
 
+from _mcast.net.addresses import try_parse
 from _mcast.secrets import redact
 from _mcast.terminal import escape_name
 from _mcast_site.collect.commands import LISTINGS
 from _mcast_site.model.scripts.startup_lines import SYSCTL_CONF, SYSCTL_LINK, is_sysctl_file
 from .catalogue import file_kind
 from .limits import InputFileError
-from .model import Inputs, Member, MemberKind, Snapshot, Unread, parse_iso_time
+from .model import Inputs, Member, MemberKind, Snapshot, Unread
 from .names import host_name
 
 FORMAT = "mcast-collect"
@@ -46,7 +48,7 @@ def read_collected(root: str, manifest: Member, files: Mapping[str, Member], *, 
         name=root,
         format=FORMAT,
         host=host_name(header.get("host", "")),
-        collected_at=parse_iso_time(header.get("collected_at", "")),
+        collected_at=try_parse(datetime.fromisoformat, header.get("collected_at", "")),
         absent=frozenset(_command(item) for item in items if item.get("status") == "absent"),
         has_sysctl_link=_has_sysctl_link(files),
     )
@@ -63,17 +65,17 @@ def read_collected(root: str, manifest: Member, files: Mapping[str, Member], *, 
     others = [member for member in members if not is_sysctl_file(member.path)]
     return Inputs(
         members=tuple(member for member in others if not member.item.startswith(_KERNEL_STATE)),
-        unparsed=_sysctl_files(members),
+        unparsed=_sysctl_files(members, snapshot),
         kernel_state=tuple(member for member in members if member.item.startswith(_KERNEL_STATE)),
         snapshots=(snapshot,),
         unread=tuple(gaps),
     )
 
 
-def _sysctl_files(members: list[Member]) -> tuple[Member, ...]:
+def _sysctl_files(members: list[Member], snapshot: Snapshot) -> tuple[Member, ...]:
     """Return the sysctl files, without the link through which systemd reads sysctl.conf."""
     files = {member.path: member for member in members if is_sysctl_file(member.path)}
-    if any(member.snapshot and member.snapshot.has_sysctl_link for member in members):
+    if snapshot.has_sysctl_link:
         files.pop(SYSCTL_LINK, None)
     return tuple(files.values())
 

@@ -193,11 +193,3 @@ def unread_item(name: str) -> Assumption:
     """Return the assumption for an item of a report that is neither read nor known to be irrelevant."""
     reason = "this part of the report was not read, and is assumed to show no fault"
     return AssumptionCode.FILE_NOT_READ.assumption(file=name, reason=reason)
-
-
-def parse_iso_time(text: str) -> datetime | None:
-    """Parse the collection time of a snapshot. Return None if the text is not in ISO 8601 format."""
-    try:
-        return datetime.fromisoformat(text)
-    except ValueError:
-        return None

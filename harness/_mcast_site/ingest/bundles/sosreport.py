@@ -13,8 +13,9 @@ from dataclasses import replace
 from datetime import datetime
 
 from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast.net.addresses import try_parse
 from .catalogue import command_kind, file_kind, has_network_settings
-from .model import Inputs, Member, MemberKind, Snapshot, Unread, parse_iso_time, unread_item
+from .model import Inputs, Member, MemberKind, Snapshot, Unread, unread_item
 from .names import base_name, host_name
 
 FORMAT = "sosreport"
@@ -205,4 +206,4 @@ def _time(root: str, files: Mapping[str, Member]) -> datetime | None:
         with files[_MANIFEST].open() as stream:
             started = _START_TIME.search(stream.read(4096))
         text = started[1].decode() if started else text
-    return parse_iso_time(text)
+    return try_parse(datetime.fromisoformat, text)

@@ -186,7 +186,7 @@ class CiscoEditor(CiscoSettingsEditor):
         return not any(settings.match(entry.text) for _, entry in walk_entries(self.entries))
 
     def _configure(self, text: str, indent: int) -> None:
-        setting = re.sub(r"^(?:no|default) ", "", text)
+        setting = syntax.without_negation(text)
         while len(self._modes) > 1 and indent and indent <= self._modes[-1][0]:
             self._modes.pop()
         outer = next((block.text for _, blocks in self._modes[:1] for block in blocks), "")

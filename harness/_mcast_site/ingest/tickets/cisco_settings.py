@@ -42,7 +42,7 @@ class CiscoSettingsEditor(Editor):
 
     def _set(self, block: list[Entry], text: str) -> None:
         """Apply a command that sets, negates or resets a single setting."""
-        setting = re.sub(r"^(?:no|default) ", "", text)
+        setting = syntax.without_negation(text)
         key, is_no = setting_key(setting), text.startswith("no ")
         # The querier of a VLAN follows the global setting unless the VLAN overrides it.
         querier = syntax.VLAN_QUERIER.fullmatch(setting)

@@ -200,9 +200,14 @@ def _matching_keywords(words: Sequence[str], form: Sequence[Sequence[str]]) -> l
     return keywords
 
 
+def without_negation(command: str) -> str:
+    """Return the setting that a command names, without a leading ``no`` or ``default``."""
+    return re.sub(r"^(?:no|default) ", "", command)
+
+
 def is_known_command(text: str) -> bool:
     """Return whether a line starts with the keywords of a known command, in any case."""
-    command = re.sub(r"^(?:no|default) ", "", expand_keywords(text.lower()))
+    command = without_negation(expand_keywords(text.lower()))
     patterns = (BLOCK, GLOBAL, _VALUE, _REPEATABLE, ON_BY_DEFAULT, *MODE_COMMANDS.values())
     is_setting = not command[0].isdecimal() and any(pattern.match(command) for pattern in patterns)
     is_session = any(pattern.fullmatch(command) for pattern in WITHOUT_EFFECT.values())

@@ -378,11 +378,13 @@ class _Reader:
 
 def find_device(name: str, devices: Collection[str], place: str) -> str:
     """Return the device that a prompt, heading or option names. Raises InputFileError if there is none."""
+    if name.lower() in devices:
+        return name.lower()
     short = name.lower().partition(".")[0]
     # IOS truncates the host name in its prompt to 20 characters.
     matches = [device for device in devices if short in {device.partition(".")[0], device[:20]}]
-    if name.lower() in devices or len(matches) == 1:
-        return name.lower() if name.lower() in devices else matches[0]
+    if len(matches) == 1:
+        return matches[0]
     known = ", ".join(sorted(devices)[:10])
     raise InputFileError(f'{place}: there is no running configuration for "{name}"; the switches are {known}')
 

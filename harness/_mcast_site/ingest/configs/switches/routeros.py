@@ -162,12 +162,7 @@ def _fill(port: Port, row: Row) -> None:
 def _bridges(device: Device, found: MenuTables) -> None:
     for row in found.of("interface bridge"):
         name = row.get("name")
-        snooping = State.DEFAULT_DISABLED
-        if configured := row.get("igmp-snooping"):
-            snooping = state(configured == "yes")
-        querier = State.DEFAULT_DISABLED
-        if configured := row.get("multicast-querier"):
-            querier = state(configured == "yes")
+        snooping, querier = _state(row.get("igmp-snooping")), _state(row.get("multicast-querier"))
         if querier is State.ENABLED and not snooping.is_on:
             querier = State.WITHOUT_EFFECT
         device.bridges[name] = Bridge(
@@ -178,6 +173,10 @@ def _bridges(device: Device, found: MenuTables) -> None:
             settings=_settings(row, _BRIDGE),
             tree=_tree(row),
         )
+
+
+def _state(configured: str) -> State:
+    return state(configured == "yes") if configured else State.DEFAULT_DISABLED
 
 
 def _tree(row: Row) -> TreeScopeSettings:

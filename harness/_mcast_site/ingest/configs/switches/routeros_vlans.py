@@ -9,6 +9,7 @@ from copy import deepcopy
 from dataclasses import replace
 
 from _mcast_site.model.devices import Bridge, Device, Feature, Settings, State
+from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import vlans
 from .interfaces import add_ports
 from .routeros_tables import MenuTables
@@ -23,8 +24,6 @@ _QUERIER_SETTINGS = {
     "last_member_interval": "last_member_interval",
 }
 _SNOOPING_SETTINGS = {"membership_interval": "membership_interval"}
-_OWN = 1
-"""The default VLAN ID of a RouterOS bridge that has no ``pvid`` setting."""
 
 
 def apply_bridge_settings(device: Device, found: MenuTables) -> None:
@@ -45,7 +44,9 @@ def apply_bridge_settings(device: Device, found: MenuTables) -> None:
     for bridge in bridges:
         if bridge.vlan_aware:
             for vlan in _vlans_of(bridge, found):
-                _in_vlan(device, bridge, vlan, is_own=str(vlan) == (own.get(bridge.name) or str(_OWN)))
+                _in_vlan(
+                    device, bridge, vlan, is_own=str(vlan) == (own.get(bridge.name) or str(DEFAULT_VLAN))
+                )
     if any(bridge.snooping.is_on for bridge in bridges):
         device.mld.snooping, device.mld.querier = deepcopy(device.snooping), deepcopy(device.querier)
         for querier in (device.mld.querier, *device.mld.querier.vlans.values()):
