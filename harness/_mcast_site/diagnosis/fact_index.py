@@ -229,11 +229,7 @@ class FactIndex:
 
     def host_aliases(self, host: str) -> frozenset[str]:
         """Return a host's name together with its addresses."""
-        own = {
-            host_address.address.partition("/")[0]
-            for host_address in self.all(HostAddress)
-            if host_address.where == host
-        }
+        own = {host_address.ip for host_address in self.all(HostAddress) if host_address.where == host}
         return frozenset({host, *own})
 
     def may_be_same_host(self, one: str, other: str) -> bool:

@@ -36,7 +36,7 @@ class FlowInference:
         self._tunnel_groups = {fact.group for fact in facts if isinstance(fact, TunnelGroup)}
         self._has_vrrp = any(isinstance(fact, VrrpInUse) for fact in facts)
         self._hosts = dict.fromkeys(fact.where for fact in facts)
-        self._owners = {f.address.partition("/")[0]: f.where for f in facts if isinstance(f, HostAddress)}
+        self._owners = {f.ip: f.where for f in facts if isinstance(f, HostAddress)}
         self._members: dict[str, dict[str, str]] = {}
         """Maps each group to the hosts that have joined it, each with an interface."""
         for listing in (fact for fact in facts if isinstance(fact, MembershipList)):

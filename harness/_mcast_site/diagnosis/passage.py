@@ -66,7 +66,7 @@ def check_passage(
     packets. Return None if no interface has one of the addresses.
     """
     case = FactIndex.of(facts)
-    names = {fact.address.partition("/")[0]: fact.interface for fact in case.all(HostAddress)}
+    names = {fact.ip: fact.interface for fact in case.all(HostAddress)}
     if host not in case.derived(host_states) or not all(names.get(own) for own in addresses if own):
         return None
     incoming, outgoing = (names.get(address, "") for address in addresses)

@@ -116,7 +116,7 @@ class Traffic:
             names = (node.name, *(address for _, address in node.addresses))
             if name == node.nodeid or _short(name) in map(_short, names):
                 return node
-        own = {_bare(fact.address) for fact in self.host_addresses if fact.where == name}
+        own = {fact.ip for fact in self.host_addresses if fact.where == name}
         owning = [node for node in self.nodes if any(address in own for _, address in node.addresses)]
         return owning[0] if len(owning) == 1 else None
 
@@ -152,7 +152,7 @@ class Traffic:
         own = [fact for fact in self.host_addresses if fact.where == host and fact.interface]
         node = self.node(host)
         if node is not None and parse_ip_address(node.address(link)):
-            return next((fact for fact in own if _bare(fact.address) == node.address(link)), None)
+            return next((fact for fact in own if fact.ip == node.address(link)), None)
         names = [entry.network for entry in self.links if str(entry.number) == str(link)]
         names += [peer.address(link) for peer in self.nodes]
         known = [address for name in names for address in parse_ip_address(name)]
@@ -298,7 +298,3 @@ def _resolve(name: str, names: dict[str, str]) -> str:
 def _short(name: str) -> str:
     """Remove the domain from a host name. An address is returned in canonical form."""
     return canonical_address(name) if name[:1].isdigit() or ":" in name else name.partition(".")[0].lower()
-
-
-def _bare(address: str) -> str:
-    return address.partition("/")[0]

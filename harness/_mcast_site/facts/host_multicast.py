@@ -47,6 +47,11 @@ class HostAddress(Fact):
     interface: str = ""
     tool: str = field(default="", repr=False, compare=False)
 
+    @property
+    def ip(self) -> str:
+        """The address without its prefix length."""
+        return self.address.partition("/")[0]
+
     def describe(self) -> str:
         """Return the address and its interface."""
         return f"has the address {self.address}{_on(self.interface)}"

@@ -434,6 +434,11 @@ class CorosyncSettings(Fact):
     token_ms: int | None = None
     """The token timeout that the daemon reports, which includes its defaults and the coefficient."""
 
+    @property
+    def ring_addresses(self) -> list[str]:
+        """The addresses and host names of all links in the node list."""
+        return [value for key, value in self.settings if key.endswith("_addr")]
+
     def describe(self) -> str:
         """Describe the settings by their configuration version."""
         version = dict(self.settings).get("totem.config_version")

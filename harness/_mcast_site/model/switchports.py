@@ -72,7 +72,7 @@ def _fill_unconfigured(device: Device, port: Port) -> None:
     )
     if is_transparent or (port.is_peer_link and device.platform in _PEER_LINK_CARRIES_ALL):
         port.mode, port.native, port.allowed = "trunk", DEFAULT_VLAN, "all"
-    elif device.platform == "routeros" and port.mode == "default" and device.bridges:
+    elif device.platform == "routeros" and device.bridges:
         port.mode, port.allowed = "trunk", "none"  # it admits only tagged frames and is in no VLAN
 
 

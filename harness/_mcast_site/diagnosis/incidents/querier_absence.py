@@ -98,7 +98,7 @@ def _queriers(index: FactIndex) -> dict[str, list[QuerierSeen]]:
     known_vlans = {*index.vlans, *cabling.link_vlans.values()}
     vlans: list[int | None] = [int(vlan) for vlan in known_vlans if vlan.isdecimal()]
     queriers: dict[str, list[QuerierSeen]] = {}
-    owners = {fact.address.partition("/")[0]: fact.where for fact in index.traffic.host_addresses}
+    owners = {fact.ip: fact.where for fact in index.traffic.host_addresses}
     for name, table in cabling.switches.items():
         device = table.device
         if any(_sends_queries(device, vlan, index.family) for vlan in vlans or [None]):

@@ -158,7 +158,7 @@ def collection_time(case: FactIndex) -> float:
 
 def fits_restart(switch: SwitchEvidence, incident: Incident) -> bool:
     """Return whether an incident affected every node that depends on a switch, as a restart would."""
-    if incident.scope in {Scope.CRASH, Scope.PAUSE}:
+    if incident.scope.is_host_fault:
         return False
     if not switch.ports:
         return incident.scope is not Scope.NODE

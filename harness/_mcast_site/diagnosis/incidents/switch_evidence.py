@@ -61,7 +61,7 @@ class UsedPort:
             return False
         if self.node and incident.scope not in {Scope.LINK, Scope.UNKNOWN}:
             return self.node in incident.nodes
-        return incident.scope not in {Scope.CRASH, Scope.PAUSE}
+        return not incident.scope.is_host_fault
 
 
 @dataclass(slots=True, kw_only=True)

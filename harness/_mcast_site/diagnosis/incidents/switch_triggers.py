@@ -29,7 +29,7 @@ from .switch_clock import (
     shared_carrier_loss,
 )
 from .switch_evidence import SwitchEvidence, UsedPort, switch_evidence
-from .types import Incident, Scope
+from .types import Incident
 
 _RESTART_KINDS = frozenset({SwitchEventKind.RELOAD, SwitchEventKind.RESTARTED})
 _MAX_COLLECTION_DELAY_S = 86400.0
@@ -249,7 +249,7 @@ def _is_caused_by_node(case: FactIndex, incident: Incident, outage: PortOutage) 
     """Return whether a node took its link down by itself, because it crashed or was suspended."""
     if outage.failure.state is not PortState.DOWN:
         return False
-    if incident.scope in {Scope.CRASH, Scope.PAUSE}:
+    if incident.scope.is_host_fault:
         return True
     if outage.is_brief:
         return False

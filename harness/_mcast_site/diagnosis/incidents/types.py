@@ -36,6 +36,11 @@ class Scope(Enum):
     """A node or its corosync process was stopped or started cleanly."""
     UNKNOWN = "unknown"
 
+    @property
+    def is_host_fault(self) -> bool:
+        """Whether a node stopped running, so that the network does not explain the incident."""
+        return self in {Scope.CRASH, Scope.PAUSE}
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkOutage:

@@ -154,7 +154,7 @@ def _file_with_sender(case: FactIndex, rejection: LogEvent) -> CorosyncSettings 
         return None
     listing = []
     for config in case.all(CorosyncSettings):
-        addresses = [value for key, value in config.settings if key.endswith("_addr")]
-        if case.traffic.name_of(config.where) == rejection.where and rejection.detail in addresses:
+        is_own = case.traffic.name_of(config.where) == rejection.where
+        if is_own and rejection.detail in config.ring_addresses:
             listing.append(config)
     return None if any(config.is_running for config in listing) else next(iter(listing), None)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.incidents.current_state import SAME_STATE_S, latest_status
@@ -24,17 +25,16 @@ _Values = Sequence[tuple[Fact, object]]
 def find_contradictions(case: FactIndex) -> Iterator[Gap]:
     """Yield a gap for each contradiction among the latest status outputs and the configuration."""
     views = latest_status(case.facts)
-    checks: tuple[Callable[[FactIndex, Sequence[ClusterSeen]], _Conflicts], ...] = (
-        _settings,
-        _memberships,
-        _totals,
-        _links,
-        _pacemaker,
-        _routers,
+    conflicts = chain(
+        _settings(case, views),
+        _memberships(case, views),
+        _totals(case, views),
+        _links(case, views),
+        _pacemaker(case),
+        inoperable_routers(case),
     )
-    for check in checks:
-        for fact, text in check(case, views):
-            yield Gap(kind=GapKind.INCONCLUSIVE, reason=f"the outputs do not agree: {text}", at=fact.at)
+    for fact, text in conflicts:
+        yield Gap(kind=GapKind.INCONCLUSIVE, reason=f"the outputs do not agree: {text}", at=fact.at)
 
 
 def find_surplus_votes(case: FactIndex) -> Iterator[Gap]:
@@ -146,7 +146,7 @@ def _links(case: FactIndex, views: Sequence[ClusterSeen]) -> _Conflicts:
             )
 
 
-def _pacemaker(case: FactIndex, _: Sequence[ClusterSeen]) -> _Conflicts:
+def _pacemaker(case: FactIndex) -> _Conflicts:
     """Compare the DC and the locations of the resources. A host's later status replaces its earlier one."""
     views = case.all(PacemakerView)
     latest: dict[str, float] = {}
@@ -162,7 +162,3 @@ def _pacemaker(case: FactIndex, _: Sequence[ClusterSeen]) -> _Conflicts:
             shown.setdefault(f"the location of the resource {name}", []).append((view, ", ".join(nodes)))
     for subject, values in shown.items():
         yield from _differing(subject, values)
-
-
-def _routers(case: FactIndex, _: Sequence[ClusterSeen]) -> _Conflicts:
-    return inoperable_routers(case)

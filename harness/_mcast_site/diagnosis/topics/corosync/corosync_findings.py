@@ -207,12 +207,7 @@ def find_differing_versions(case: FactIndex) -> Iterator[Graded]:
 
 def find_differing_names(case: FactIndex) -> Iterator[Graded]:
     """Find host names in the node list that resolve to different addresses on different nodes."""
-    names = {
-        value
-        for config in case.all(CorosyncSettings)
-        for key, value in config.settings
-        if key.endswith("_addr")
-    }
+    names = {name for config in case.all(CorosyncSettings) for name in config.ring_addresses}
     hosts = [host for host in case.derived(host_states).values() if host.name]
     for name in sorted(names):
         resolved = [(host, host.resolve(name)) for host in hosts if name in host.names]

@@ -38,7 +38,6 @@ _SUSPENDED_S = 10.0
 """The length from which a pause suggests a suspended process or host, rather than a busy one."""
 _STAYS_DOWN_FACTOR = 3
 _MIN_CARRIER_CHANGES = 4
-_HOST_FAULTS = frozenset({Scope.CRASH, Scope.PAUSE})
 _IP_AND_ICMP_HEADERS = 28
 _AFTER_RESET = "check the node's hardware log, its power supply, and any crash dump of its kernel"
 _NAME_ERRORS = {
@@ -102,7 +101,7 @@ def _flapping(case: FactIndex) -> dict[_Path, list[LinkOutage]]:
     affected: dict[_Path, float] = {}
     downs = {event.at for event in timeline.events if event.kind is EventKind.LINK_DOWN}
     for incident in timeline.incidents:
-        for outage in incident.outages if incident.scope not in _HOST_FAULTS else ():
+        for outage in incident.outages if not incident.scope.is_host_fault else ():
             if outage.link is not None and outage.at in downs:
                 path = (outage.node, outage.peer, outage.link)
                 outages.setdefault(path, []).append(outage)
@@ -193,7 +192,7 @@ def find_failed_links(case: FactIndex) -> Findings:
     flapping = case.derived(_flapping)
     for incident in reversed(case.timeline.current):
         lasting = [o for o in incident.outages if not o.ended or (o.node, o.peer, o.link) not in flapping]
-        if lasting and incident.scope not in _HOST_FAULTS and not _ends_during_start(case.timeline, incident):
+        if lasting and not incident.scope.is_host_fault and not _ends_during_start(case.timeline, incident):
             yield make_finding(
                 incident.summary + _period(case.timeline, incident),
                 cite(events_of(incident, EventKind.LINK_DOWN, EventKind.NO_LINKS)),
@@ -216,7 +215,7 @@ def find_lost_members(case: FactIndex) -> Findings:
     for incident in reversed(case.timeline.current):
         departures = [event for event in incident.events if event.left and not event.planned]
         departures += events_of(incident, EventKind.NOT_JOINED)
-        has_other_reason = incident.scope in _HOST_FAULTS or events_of(
+        has_other_reason = incident.scope.is_host_fault or events_of(
             incident, EventKind.RECEIVE_FAILED, EventKind.RETRANSMIT
         )
         is_witnessed = events_of(incident, EventKind.TOKEN_LOST, EventKind.NOT_JOINED)
@@ -235,7 +234,7 @@ def find_heavy_retransmits(case: FactIndex) -> Findings:
     """Find retransmissions in a cluster that uses only unicast, while its links stayed up."""
     for incident in case.timeline.current if case.traffic.is_unicast else ():
         events = events_of(incident, EventKind.RETRANSMIT, EventKind.RECEIVE_FAILED)
-        if events and not incident.outages and incident.scope not in _HOST_FAULTS:
+        if events and not incident.outages and not incident.scope.is_host_fault:
             yield make_finding(
                 describe(case.timeline, max(events, key=lambda event: event.count)), cite(events)
             )
@@ -355,7 +354,7 @@ def _is_split(incident: Incident) -> bool:
 
 def _owner(case: FactIndex, address: str) -> str:
     """Return the name of the node that has an address, or an empty string if it is unknown."""
-    owners = (fact.where for fact in case.all(HostAddress) if fact.address.partition("/")[0] == address)
+    owners = (fact.where for fact in case.all(HostAddress) if fact.ip == address)
     return next(owners, "") or (case.traffic.name_of(address) if case.traffic.node(address) else "")
 
 

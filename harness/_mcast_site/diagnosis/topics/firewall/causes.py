@@ -7,6 +7,7 @@ from functools import partial
 from _mcast_site.diagnosis.cause_types import KnownCause
 from _mcast_site.diagnosis.graded_findings import graded
 from _mcast_site.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
+from _mcast_site.facts.host_filters import Filtered
 from ..corosync import cluster_findings as clusters
 from ..hosts import fragment_findings as fragments
 from ..multicast import host_findings as hosts
@@ -55,17 +56,17 @@ HOST_FIREWALL_IGMP = define(
     ),
     rule(
         Weight.PROVES,
-        hosts.filter_drops_igmp,
+        hosts.filter_drops(Filtered.IGMP),
         "a host that receives no queries does not renew its memberships",
     ),
     rule(
         Weight.PROVES,
-        hosts.filter_drops_reports,
+        hosts.filter_drops(Filtered.REPORTS),
         "a switch learns group members from their membership reports",
     ),
     rule(
         Weight.AGAINST,
-        hosts.filter_accepts_igmp,
+        hosts.filter_accepts(Filtered.IGMP),
         "the rest of the input shows that cluster traffic comes from an accepted interface or network",
     ),
     rule(
@@ -99,12 +100,12 @@ HOST_FIREWALL_MULTICAST = define(
     ),
     rule(
         Weight.PROVES,
-        hosts.filter_drops_multicast,
+        hosts.filter_drops(Filtered.MULTICAST),
         "the multicast is dropped on the host, not in the network",
     ),
     rule(
         Weight.AGAINST,
-        hosts.filter_accepts_multicast,
+        hosts.filter_accepts(Filtered.MULTICAST),
         "the rest of the input shows that cluster traffic comes from an accepted interface or network",
     ),
     rule(Weight.PROVES, hosts.filter_drops_probe, "the rule blocks the probe but not the cluster's traffic"),

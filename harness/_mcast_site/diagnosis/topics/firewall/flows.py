@@ -164,9 +164,7 @@ def host_flows(case: FactIndex, host: str) -> Iterator[HostFlow]:
     for vrrp in instances:
         # A log shows that VRRP is in use, but only the configuration shows whether it uses multicast.
         if vrrp.addresses or vrrp.interface or not is_configured:
-            own = next(
-                (_bare(fact) for fact in _addresses(case, host) if fact.interface == vrrp.interface), ""
-            )
+            own = next((fact.ip for fact in _addresses(case, host) if fact.interface == vrrp.interface), "")
             flow = HostFlow(purpose=Purpose.VRRP, protocol="112", interface=vrrp.interface)
             for peer in [peer for peer in vrrp.peers if parse_ip_address(peer)] or [""]:
                 own = own if (":" in own) == (":" in peer) else ""
@@ -203,9 +201,7 @@ def reply_flow(case: FactIndex, end: Endpoint) -> HostFlow:
     """Return a receiver's unicast reply to a datagram that a host has sent from an ephemeral port."""
     flow = end.flow
     receivers = (name for name in flow.receivers if name != end.host.name)
-    addresses = [
-        _bare(fact) for name in receivers for fact in _addresses(case, name) if fact.interface != "lo"
-    ]
+    addresses = [fact.ip for name in receivers for fact in _addresses(case, name) if fact.interface != "lo"]
     neighbours = (address for address in addresses if ":" not in address and end.interfaces_towards(address))
     source = next(neighbours, "") if flow.version == 4 else _MLD_QUERY.source
     return HostFlow(
@@ -322,14 +318,14 @@ def _link_flows(case: FactIndex, host: str, link: ConfiguredLink) -> Iterator[Ho
 def _own_address(case: FactIndex, host: str, link: str) -> tuple[str, str]:
     """Return a host's address and interface on a link. Either may be empty."""
     if (held := case.traffic.ring_address(host, link)) is not None:
-        return _bare(held), held.interface
+        return held.ip, held.interface
     node = case.traffic.node(host)
     names = [node.address(link)] if node else []
     names += [
         status.address for status in case.all(ClusterLink) if (status.where, status.link) == (host, link)
     ]
     own = next(filter(parse_ip_address, names), "")
-    return own, next((fact.interface for fact in _addresses(case, host) if _bare(fact) == own), "")
+    return own, next((fact.interface for fact in _addresses(case, host) if fact.ip == own), "")
 
 
 def _qdevice_flows(case: FactIndex, host: str) -> Iterator[HostFlow]:
@@ -348,14 +344,14 @@ def _qdevice_flows(case: FactIndex, host: str) -> Iterator[HostFlow]:
     )
     if traffic.qnetd_host in case.host_aliases(host):
         clients = {
-            _bare(fact)
+            fact.ip
             for fact in traffic.host_addresses
             if near and traffic.node(fact.where) and network_of(fact) == network_of(near)
         }
         requests = [replace(request, source=a, peer=traffic.name_of(a)) for a in sorted(clients) or [""]]
     elif is_cluster_node(case, host):
         requests = [
-            replace(request, is_outgoing=True, source=_bare(near) if near else "", peer=traffic.qnetd_host)
+            replace(request, is_outgoing=True, source=near.ip if near else "", peer=traffic.qnetd_host)
         ]
     else:
         requests = []
@@ -365,7 +361,3 @@ def _qdevice_flows(case: FactIndex, host: str) -> Iterator[HostFlow]:
 
 def _addresses(case: FactIndex, host: str) -> list[HostAddress]:
     return [fact for fact in case.all(HostAddress) if fact.where == host and fact.interface]
-
-
-def _bare(fact: HostAddress) -> str:
-    return fact.address.partition("/")[0]

@@ -176,7 +176,7 @@ def _ring_names(host: HostFacts) -> list[str]:
     """Return the names and addresses of all links in the node list of a host."""
     names: list[str] = []
     for config in host.all(CorosyncSettings):
-        names += (value for key, value in config.settings if key.endswith("_addr"))
+        names += config.ring_addresses
     return list(dict.fromkeys(names))
 
 

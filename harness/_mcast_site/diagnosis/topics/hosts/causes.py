@@ -6,6 +6,7 @@ from _mcast_site.diagnosis.cause_types import KnownCause, Provided
 from _mcast_site.diagnosis.graded_findings import graded
 from _mcast_site.diagnosis.rule_types import Weight, define, rule
 from _mcast_site.facts.event_kinds import EventKind
+from _mcast_site.facts.host_filters import Filtered
 from ..corosync import consistency_findings as consistency
 from ..corosync import log_findings as logs
 from ..multicast import flow_findings as flows
@@ -68,7 +69,7 @@ HOST_IGNORES = define(
     rule(
         Weight.SUGGESTS, hosts.find_rp_filter_drops, "packets dropped by rp_filter never reach an application"
     ),
-    rule(Weight.AGAINST, hosts.filter_drops_multicast, "the firewall alone explains the loss"),
+    rule(Weight.AGAINST, hosts.filter_drops(Filtered.MULTICAST), "the firewall alone explains the loss"),
     *graded(
         addresses.find_reverse_path_failures,
         "strict rp_filter drops a packet if the route back to its source uses another interface",

@@ -80,7 +80,7 @@ class Endpoint:
     @cached_property
     def arrivals(self) -> list[GroupCaptured]:
         """The captured datagrams that came from other hosts."""
-        own = {fact.address.partition("/")[0] for fact in self.host.all(HostAddress)}
+        own = {fact.ip for fact in self.host.all(HostAddress)}
         return [capture for capture in self.captures if not capture.is_outgoing and capture.source not in own]
 
     @cached_property

@@ -94,7 +94,7 @@ def _is_decisive(case: FactIndex, incident: Incident, event: LogEvent) -> bool:
         event.where not in incident.nodes or incident.scope in {Scope.LINK, Scope.PARTITION}
     ):
         return False
-    if event.interface and incident.scope in {Scope.CRASH, Scope.PAUSE}:
+    if event.interface and incident.scope.is_host_fault:
         return False
     began_s = event.time_s or 0
     failed_s = next(other.time_s or 0 for other in incident.events if other.kind not in HOST_EVENTS)
@@ -145,7 +145,7 @@ def find_carrier_losses(*, is_repeated: bool) -> Find:
             event
             for incident in case.timeline.current
             for event in events_of(incident, EventKind.CARRIER_LOST)
-            if event.where in incident.nodes and incident.scope not in {Scope.CRASH, Scope.PAUSE}
+            if event.where in incident.nodes and not incident.scope.is_host_fault
         ]
         for place in dict.fromkeys((event.where, event.interface) for event in events):
             own = [event for event in events if (event.where, event.interface) == place]

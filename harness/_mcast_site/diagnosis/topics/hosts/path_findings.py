@@ -302,15 +302,10 @@ def find_vlan_mismatches(case: FactIndex) -> Iterator[Graded]:
             if usual is None or tags[own.tag] > tags[usual.tag] or _reaches_any(own.path, others):
                 continue
             if own.tag is None or usual.tag is None:
-                yield (
-                    Weight.SUGGESTS if own.path.health is ConnectionHealth.BROKEN else None,
-                    _other_vlan(own, usual, others),
-                )
+                weight = Weight.SUGGESTS if own.path.health is ConnectionHealth.BROKEN else None
             else:
-                yield (
-                    Weight.POINTS if own.path.health is ConnectionHealth.UNKNOWN else Weight.PROVES,
-                    _other_vlan(own, usual, others),
-                )
+                weight = Weight.POINTS if own.path.health is ConnectionHealth.UNKNOWN else Weight.PROVES
+            yield weight, _other_vlan(own, usual, others)
 
 
 def _reaches_any(path: ClusterPath, others: list[_Tagging]) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from _mcast_site.diagnosis.cause_types import KnownCause, Provided
 from _mcast_site.diagnosis.graded_findings import graded
 from _mcast_site.diagnosis.rule_types import Weight, define, rule
+from _mcast_site.facts.host_filters import Filtered
 from ..corosync import cluster_findings as clusters
 from ..corosync import corosync_findings as corosync
 from ..corosync import log_findings as logs
@@ -101,7 +102,7 @@ NODE_MUTE = define(
     rule(Weight.POINTS, probes.find_node_not_received, "all other nodes lost multicast from the same sender"),
     rule(
         Weight.PROVES,
-        hosts.filter_drops_sent,
+        hosts.filter_drops(Filtered.SENT),
         "multicast that the sender's firewall drops cannot reach any node",
     ),
     rule(

@@ -158,7 +158,7 @@ def find_wrong_group_route(case: FactIndex, end: Endpoint) -> Iterator[Graded]:
     The route applies only if the application does not select an interface, so a capture can refute it.
     """
     flow, receivers = end.flow, set(end.flow.receivers) - {end.host.name}
-    addresses = (fact.address.partition("/")[0] for fact in case.all(HostAddress) if fact.where in receivers)
+    addresses = (fact.ip for fact in case.all(HostAddress) if fact.where in receivers)
     right = end.specified_interfaces or end.interfaces_towards(*receivers, *addresses)
     sent = [capture for capture in end.captures if capture not in end.arrivals]
     used = [capture.interface for capture in sent if capture.interface]
@@ -250,7 +250,7 @@ def find_unroutable_flow(case: FactIndex, end: Endpoint) -> Iterator[Graded]:
 def _global_addresses(case: FactIndex, hosts: Container[str]) -> list[str]:
     """Return the addresses of some hosts that identify their subnets."""
     own = (fact for fact in case.all(HostAddress) if fact.where in hosts and "/" in fact.address)
-    addresses = (address for fact in own for address in parse_ip_address(fact.address.partition("/")[0]))
+    addresses = (address for fact in own for address in parse_ip_address(fact.ip))
     return [str(address) for address in addresses if not (address.is_loopback or address.is_link_local)]
 
 

@@ -9,6 +9,7 @@ from _mcast.net.protocols.probes.cast import AnswerCast
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
+from _mcast_site.diagnosis.rule_types import Find
 from _mcast_site.diagnosis.traffic import UNICAST_TRANSPORTS
 from _mcast_site.facts.canonical import is_loopback
 from _mcast_site.facts.cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
@@ -45,7 +46,7 @@ def _local_addresses(case: FactIndex) -> frozenset[str]:
 
     Datagrams from these addresses do not count as multicast received from the network.
     """
-    addresses = {host_address.address.partition("/")[0] for host_address in case.all(HostAddress)}
+    addresses = {host_address.ip for host_address in case.all(HostAddress)}
     return frozenset(addresses | {result.where for result in case.all(ProbeFigures)})
 
 
@@ -341,30 +342,15 @@ def find_membership_limit_reached(case: FactIndex) -> RuleFinding | None:
 # --- firewalls -------------------------------------------------------------------------------------------
 
 
-def filter_drops_igmp(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop IGMP."""
-    return _drops(case, Filtered.IGMP)
+def filter_drops(traffic: Filtered) -> Find:
+    """Return a check that finds host firewalls that drop a kind of traffic."""
+    return lambda case: _drops(case, traffic)
 
 
 def filter_drops_known_queries(case: FactIndex) -> RuleFinding | None:
     """Find a firewall that drops IGMP, provided that the input shows a querier."""
     has_querier = find_local_querier_enabled(case) or find_active_queriers(case)
-    return filter_drops_igmp(case) if has_querier else None
-
-
-def filter_drops_multicast(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop multicast."""
-    return _drops(case, Filtered.MULTICAST)
-
-
-def filter_drops_reports(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop outgoing membership reports."""
-    return _drops(case, Filtered.REPORTS)
-
-
-def filter_drops_sent(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop outgoing traffic to the cluster's group."""
-    return _drops(case, Filtered.SENT)
+    return _drops(case, Filtered.IGMP) if has_querier else None
 
 
 def filter_drops_probe(case: FactIndex) -> RuleFinding | None:
@@ -394,14 +380,9 @@ def find_possible_firewall_loss(case: FactIndex) -> RuleFinding | None:
     return make_finding(f"{lost.text}; {_describe_rules(filters, 'may drop')}", (*lost.facts, *filters))
 
 
-def filter_accepts_igmp(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop IGMP in general but accept it from the cluster."""
-    return _accepts(case, Filtered.IGMP)
-
-
-def filter_accepts_multicast(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop multicast in general but accept it from the cluster."""
-    return _accepts(case, Filtered.MULTICAST)
+def filter_accepts(traffic: Filtered) -> Find:
+    """Return a check that finds firewalls that drop traffic in general but accept it from the cluster."""
+    return lambda case: _accepts(case, traffic)
 
 
 def _accepts(case: FactIndex, traffic: Filtered) -> RuleFinding | None:

@@ -258,13 +258,8 @@ def find_partitions(case: FactIndex) -> RuleFinding | None:
 
 def find_long_loss_free_run(case: FactIndex) -> RuleFinding | None:
     """Detect that a probe ran without multicast loss for longer than any switch's membership interval."""
-    lasted_s = _lasted_s(case)
-    if (
-        not case.pairs
-        or len(case.loss_free_pairs) < len(case.pairs)
-        or lasted_s is None
-        or lasted_s < EXPIRY_RANGE_S[1]
-    ):
+    lasted_s = _loss_free_s(case)
+    if lasted_s is None or lasted_s < EXPIRY_RANGE_S[1]:
         return None
     return make_finding(
         f"there was no multicast loss for {lasted_s:.0f} s", facts_of_pairs(case.loss_free_pairs)
@@ -276,10 +271,8 @@ def find_short_loss_free_run(case: FactIndex) -> RuleFinding | None:
 
     The check applies only if no querier is known.
     """
-    lasted_s = _lasted_s(case)
-    if not case.pairs or len(case.loss_free_pairs) < len(case.pairs) or case.queriers:
-        return None
-    if lasted_s is None or lasted_s >= EXPIRY_RANGE_S[1]:
+    lasted_s = _loss_free_s(case)
+    if lasted_s is None or lasted_s >= EXPIRY_RANGE_S[1] or case.queriers:
         return None
     ages = f"memberships take {MEMBERSHIP_S:.0f} s to expire"
     if lasted_s >= MEMBERSHIP_S:
@@ -289,8 +282,10 @@ def find_short_loss_free_run(case: FactIndex) -> RuleFinding | None:
     )
 
 
-def _lasted_s(case: FactIndex) -> float | None:
-    """Return the duration of the longest probe run, or None if no duration is known."""
+def _loss_free_s(case: FactIndex) -> float | None:
+    """Return the duration of the longest probe run, or None if it is unknown or any run lost multicast."""
+    if len(case.loss_free_pairs) < len(case.pairs):
+        return None
     known = [pair.multicast.duration_s for pair in case.pairs if pair.multicast.duration_s is not None]
     return max(known, default=None)
 

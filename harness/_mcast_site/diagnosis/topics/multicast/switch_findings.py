@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from _mcast.net.protocols.listening.queriers import MAX_RESPONSE_S, QUERY_INTERVAL_S
 from _mcast_site.diagnosis.cluster_ports import ClusterPorts
 from _mcast_site.diagnosis.fact_index import FactIndex, is_unspecified_address
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
@@ -16,11 +17,6 @@ from _mcast_site.facts.snooping import Members, QuerierSeen, RouterPorts, Snoopi
 from ..hosts.host_paths import cluster_paths, has_known_path
 from .bridge_queriers import failed_ring_hooks, queries_cluster
 from .probe_findings import is_link_local_alias
-
-_RESPONSE_S = 10.0
-"""The default maximum response time (RFC 9776 section 8.3)."""
-_QUERY_INTERVAL_S = 125.0
-"""The default query interval (RFC 9776 section 8.2)."""
 
 
 def find_missing_querier(case: FactIndex) -> RuleFinding | None:
@@ -230,7 +226,7 @@ def find_expiry_before_response(case: FactIndex) -> RuleFinding | None:
     respond.
     """
     for every_s, querier, switch in _query_intervals(case):
-        response_s = switch.response_s or _RESPONSE_S
+        response_s = switch.response_s or MAX_RESPONSE_S
         if switch.membership_s is not None and every_s < switch.membership_s < every_s + response_s:
             ages = (
                 f"hosts may take {response_s:g} s to respond, and memberships on {{}} expire after "
@@ -264,7 +260,7 @@ def find_short_membership_timeout(case: FactIndex) -> RuleFinding | None:
     early = [
         switch
         for switch in case.snooping_switches
-        if switch.membership_s and switch.membership_s <= _QUERY_INTERVAL_S
+        if switch.membership_s and switch.membership_s <= QUERY_INTERVAL_S
     ]
     at = join_names(switch.where or "the switch" for switch in early)
     shortest_s = min((switch.membership_s or 0 for switch in early), default=0)

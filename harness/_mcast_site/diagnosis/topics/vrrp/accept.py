@@ -32,10 +32,12 @@ _OWN_RULE = re.compile(r"@vips\b|--match-set keepalived")
 def _dropping_rule(case: FactIndex, host: str, target: str, *, is_configured: bool) -> Drop | None:
     """Return keepalived's firewall rule if it drops a ping to ``target`` on a host."""
     firewall = case.derived(host_firewalls).get(host)
-    for address in parse_ip_address(target) if firewall else ():
+    if firewall is None:
+        return None
+    for address in parse_ip_address(target):
         protocol, kind = _ECHO_REQUESTS[address.version]
         flow = HostFlow(purpose=Purpose.VRRP, protocol=protocol, message_type=kind, destination=target)
-        drop = firewall.drop(flow) if firewall else None
+        drop = firewall.drop(flow)
         if drop is None or drop.extent not in {Extent.ALL, Extent.UNKNOWN}:
             continue
         # Without ipset support, keepalived adds one iptables rule for each address.

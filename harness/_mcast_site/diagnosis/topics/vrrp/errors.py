@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
+from typing import NamedTuple
 
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
@@ -24,23 +25,18 @@ _MIN_REPEATS = 3
 """The number of lost advertisements after which a backup takes over."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Meaning:
+class _Meaning(NamedTuple):
     """The cause that an error indicates. ``{}`` in the title is replaced with the routers that logged it."""
 
     cause: str
     weight: Weight
-    title: str
-    remedy: str
-
-
-def _means(cause: str, weight: Weight, title: str = "", remedy: str = "") -> _Meaning:
-    return _Meaning(cause=cause, weight=weight, title=title, remedy=remedy)
+    title: str = ""
+    remedy: str = ""
 
 
 def _differs(setting: str) -> _Meaning:
     title = f"the VRRP {setting} on {{}} differs from that of another router with the same router ID"
-    return _means(_SETTINGS, Weight.PROVES, title)
+    return _Meaning(_SETTINGS, Weight.PROVES, title)
 
 
 _MEANINGS: dict[str, _Meaning] = {
@@ -50,96 +46,96 @@ _MEANINGS: dict[str, _Meaning] = {
     VrrpError.VERSION: _differs("version"),
     VrrpError.ADDRESSES: _differs("address list (virtual_ipaddress)"),
     VrrpError.PEERS: _differs("peer list (unicast_peer)"),
-    VrrpError.OWNER: _means(
+    VrrpError.OWNER: _Meaning(
         _SETTINGS,
         Weight.PROVES,
         "{} and another router both claim to own the virtual address",
         "give priority 255 to at most one router",
     ),
-    VrrpError.ROUTER_ID: _means(
+    VrrpError.ROUTER_ID: _Meaning(
         _SETTINGS,
         Weight.SUGGESTS,
         "{} receives another virtual_router_id, from a misconfigured peer or from an unrelated group",
     ),
-    VrrpError.OWN_ADDRESS: _means(
+    VrrpError.OWN_ADDRESS: _Meaning(
         _DISCARDED,
         Weight.SUGGESTS,
         "another router uses the source address of {}, or the network returns its own advertisements",
         "give each router its own source address, or remove the loop or hairpin port",
     ),
-    VrrpError.TTL: _means(
+    VrrpError.TTL: _Meaning(
         _DISCARDED,
         Weight.POINTS,
         "advertisements reach {} with the wrong TTL, because they cross a router or the sender changes it",
         "connect the routers to one subnet, or set unicast_peer on both and allow for the hops in min_ttl",
     ),
-    VrrpError.CHECKSUM: _means(
+    VrrpError.CHECKSUM: _Meaning(
         _DISCARDED,
         Weight.SUGGESTS,
         "the sender calculates the checksum differently from {}, or NAT or corruption alters the packets",
         "run the same keepalived version and checksum options on both routers, and exempt VRRP from NAT",
     ),
-    VrrpError.MALFORMED: _means(
+    VrrpError.MALFORMED: _Meaning(
         _DISCARDED,
         Weight.SUGGESTS,
         "{} receives malformed advertisements, possibly from CARP or from a router with other VRRP settings",
         "give an unrelated sender another router ID, or a peer the same version and authentication",
     ),
-    VrrpError.REPLAY: _means(
+    VrrpError.REPLAY: _Meaning(
         _DISCARDED,
         Weight.SUGGESTS,
         "authenticated advertisements reach {} twice, or the routers' counters or clocks are out of step",
         "remove any duplication of packets, synchronise the clocks, and restart keepalived on both routers",
     ),
-    VrrpError.FILTERED: _means(
+    VrrpError.FILTERED: _Meaning(
         _FIREWALL,
         Weight.POINTS,
         "the firewall of {} drops its outgoing VRRP advertisements",
         "accept IP protocol 112 in the output and postrouting chains",
     ),
-    VrrpError.NO_ROUTE: _means(
+    VrrpError.NO_ROUTE: _Meaning(
         _UNSENT,
         Weight.POINTS,
         "{} cannot send advertisements, because its interface, source address or route is missing",
         "restore the interface, its address and the route to each unicast_peer",
     ),
-    VrrpError.NO_INTERFACE: _means(
+    VrrpError.NO_INTERFACE: _Meaning(
         _UNSENT,
         Weight.POINTS,
         "{} cannot send advertisements, because its interface is down or was deleted",
         "bring the interface up, and restart keepalived if the interface was recreated",
     ),
-    VrrpError.NO_SOURCE: _means(
+    VrrpError.NO_SOURCE: _Meaning(
         _UNSENT,
         Weight.POINTS,
         "{} cannot send advertisements, because it does not have their source address",
         "set unicast_src_ip or mcast_src_ip to an address of this router, or assign that address",
     ),
-    VrrpError.INVALID: _means(
+    VrrpError.INVALID: _Meaning(
         _UNSENT,
         Weight.SUGGESTS,
         "{} cannot send advertisements, possibly because its source address is missing or still tentative",
         "assign the source address before keepalived starts, and check the routes to the peers",
     ),
-    VrrpError.NO_BUFFER: _means(
+    VrrpError.NO_BUFFER: _Meaning(
         _UNSENT,
         Weight.SUGGESTS,
         "{} cannot send advertisements, because a transmit queue or the neighbour table is full",
         "check that the interface transmits and that every unicast_peer answers ARP",
     ),
-    VrrpError.TOO_LONG: _means(
+    VrrpError.TOO_LONG: _Meaning(
         _UNSENT,
         Weight.POINTS,
         "the advertisements of {} exceed the MTU",
         "move addresses to virtual_ipaddress_excluded, or raise the MTU",
     ),
-    VrrpError.NO_PRIVILEGE: _means(
+    VrrpError.NO_PRIVILEGE: _Meaning(
         _UNSENT,
         Weight.POINTS,
         "keepalived on {} is not allowed to open a raw socket",
         "grant keepalived the capabilities CAP_NET_RAW and CAP_NET_ADMIN",
     ),
-    VrrpError.OTHER: _means(_UNSENT, Weight.SUGGESTS),
+    VrrpError.OTHER: _Meaning(_UNSENT, Weight.SUGGESTS),
 }
 
 
