@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 
 from _mcast_site.model.vlan_ranges import vlans
 from ..configs.base.line_coverage import LineCoverage
-from ..configs.switches.routeros_tables import WORD, joined_lines, parse_search, unquote
+from ..configs.switches.routeros_tables import WORD, joined_lines, unquote
 from ..outputs.base.text import Line
 from .editor import Command, CommandError, Editor, Entry
 from .status import TicketLineStatus
@@ -379,10 +379,10 @@ def _enslaved(item: Item) -> set[str]:
 
 def _conditions(search: str) -> dict[str, str]:
     """Parse ``[find where name=br0]``. Raises CommandError for any condition other than equality."""
-    conditions = parse_search(_EXCLUDED_VLAN.sub("", search))
-    if conditions is None:
+    words = list(WORD.finditer(_EXCLUDED_VLAN.sub("", search[1:-1])))
+    if {word[0] for word in words if not word["key"]} - {"where", "and", "&&"} != {"find"}:
         raise CommandError("only searches of the form [find NAME=VALUE ...] are evaluated")
-    return conditions
+    return {word["key"]: unquote(word["value"]) for word in words if word["key"]}
 
 
 def _exclusions(search: str) -> set[int]:

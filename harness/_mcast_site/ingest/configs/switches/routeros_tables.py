@@ -246,7 +246,7 @@ def _command(text: str) -> _Command:
     search = ""
     for match in WORD.finditer(rest):
         if match["find"] and not search and verb != "add":
-            search, wanted = match["find"], parse_search(match["find"])
+            search, wanted = match["find"], _conditions(match["find"])
         elif match["key"] and match["key"] not in values:
             values[match["key"]] = unquote(match["value"])
             search = match["value"] if match["value"].startswith("[") else search
@@ -260,7 +260,7 @@ def _command(text: str) -> _Command:
     return _Command(verb=verb, values=values, wanted=wanted, names=tuple(names), search=search)
 
 
-def parse_search(text: str) -> dict[str, str] | None:
+def _conditions(text: str) -> dict[str, str] | None:
     """Parse ``[ find where name=br0 ]``. Return None for conditions that only the device can evaluate."""
     words = text.strip("[] ")
     if words.split(maxsplit=1)[:1] != ["find"]:
