@@ -367,6 +367,16 @@ def test_rule_that_keeps_a_need_broken_fails(tmp_path, lab, need, transport, lis
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("listed", "needs"), [(WITHOUT_LOOPBACK, ["own-token"]), (OPEN, [])])
+def test_listings_count_although_the_model_has_evaluated_the_change(tmp_path, lab, listed, needs):
+    folders = write_healthy(tmp_path, lab, {}, {RULES: OPEN + "# reviewed\n"})
+    lab.old_rules = lab.rules = listed
+    report = check_change(*folders, **BOOT)
+    assert [each.latest.name for each in report.failed_needs] == needs
+    assert report.status == ("failed" if needs else "passed")
+
+
+@pytest.mark.slow
 @pytest.mark.usefixtures("lab")
 def test_start_that_contradicts_the_stated_condition_is_unverified(tmp_path):
     old = write_cluster(tmp_path / "old", {RULES: None}, transport="udp")

@@ -98,8 +98,7 @@ def _revise(result: CheckResult, evaluation: BootEvaluation, sites: Sequence[Sit
         evaluation.lacks_software or _may_miss_fault(result.needs.changes, measurement, settled)
     )
     outdated = set(map(str, result.needs.changes))
-    if knows_more:
-        result = with_listed_state(result, measurement, sites, overrules=overrules)
+    result = with_listed_state(result, measurement, sites, overrules=overrules)
     assert result.needs is not None
     outdated.update(map(str, result.needs.changes))
     changes = [_revise_need(change, evaluation, overrules=overrules) for change in result.needs.changes]
