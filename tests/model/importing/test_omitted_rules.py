@@ -174,6 +174,79 @@ def test_omitted_rule_is_marked_without_a_cluster_configuration(tmp_path, file, 
     assert len(marked_rules(import_site(site.folder))) == withholds
 
 
+ON, OFF = "[OPTIONS]\nenable: 1\n", "[OPTIONS]\nenable: 0\n"
+UDP_DROP, SMTP_DROP = "[RULES]\nOUT DROP -p udp\n", "[RULES]\nOUT DROP -p tcp -dport 25\n"
+GROUP, GROUP_RULE = "[group closed]\nOUT DROP -p udp\n", "[RULES]\nGROUP closed\n"
+ALIAS_SET = "[ALIASES]\noffice 192.0.2.0/24\n[IPSET management]\noffice\n"
+CLUSTER_FILE = "etc/pve/firewall/cluster.fw"
+
+
+def ticket(**files):
+    outputs = (f"root@pve1:~# cat {name.lstrip('_')}.fw\n{text}" for name, text in files.items())
+    return {"ticket.txt": "".join(outputs)}
+
+
+@pytest.mark.parametrize("has_cluster", [True, False], ids=["corosync", "stream"])
+@pytest.mark.parametrize(
+    ("files", "withholds"),
+    [
+        row("cluster.fw", ticket(cluster=ON + UDP_DROP), True),
+        row("defaults", ticket(cluster=ON), False),
+        row("another service", ticket(cluster=ON + SMTP_DROP), False),
+        row("firewall is off", ticket(cluster=OFF + UDP_DROP), False),
+        row("blacklist", ticket(cluster=ON + "[IPSET blacklist]\n10.49.20.12\n"), True),
+        row("host.fw", ticket(cluster=ON, host=UDP_DROP), True),
+        row("only host.fw", ticket(host=UDP_DROP), True),
+        row("host.fw while the firewall is off", ticket(cluster=OFF, host=UDP_DROP), False),
+        row("host.fw and a real cluster.fw", ticket(host=GROUP_RULE) | {"cluster.fw": ON + GROUP}, True),
+        row("used group", ticket(cluster=ON + GROUP, host=GROUP_RULE), True),
+        row("alias in a set", ticket(cluster=ON + ALIAS_SET + GROUP_RULE + GROUP), True),
+        row("unused group", ticket(cluster=ON + SMTP_DROP + GROUP), False),
+        row("guest", ticket(cluster=ON, _100=ON + UDP_DROP), False),
+        row("no command", {"ticket.txt": f"These are our rules.\n{ON}{UDP_DROP}"}, True),
+        row("host.fw of no node", {"cluster.fw": ON, "host.fw": UDP_DROP}, True),
+        row("harmless host.fw of no node", {"cluster.fw": ON, "host.fw": SMTP_DROP}, False),
+        row("differing copy", {f"pve1/{CLUSTER_FILE}": ON, f"pve2/{CLUSTER_FILE}": ON + UDP_DROP}, True),
+    ],
+)
+def test_rules_outside_the_selected_files_are_evaluated(tmp_path, files, has_cluster, withholds):
+    site = Files(shutil.copytree(LAYOUTS / MULTICAST, tmp_path / "site"))
+    for name, text in files.items():
+        site.write(name, text)
+    if not has_cluster:
+        (site.folder / "corosync.conf").unlink()
+
+    assert len(marked_rules(import_site(site.folder))) == withholds
+
+
+@pytest.mark.parametrize(
+    ("has_subnet", "rules", "withholds"),
+    [
+        row("possible node", True, "IN DROP -source 10.49.20.12", True),
+        row("possible sender", True, "OUT DROP -source 10.49.20.12", True),
+        row("part of the subnet", True, "IN ACCEPT -source 10.49.20.64/26\nIN DROP", True),
+        row("whole subnet", True, "IN ACCEPT -source 10.49.20.0/24\nIN DROP", False),
+        row("other subnet", True, "IN DROP -source 10.9.0.0/16", False),
+        row("unknown subnet", False, "IN DROP -source 10.9.0.0/16", True),
+        row("another service", False, "IN DROP -source 10.9.0.0/16 -p udp -dport 53", False),
+        row("iptables", True, "-A INPUT -s 10.49.20.12 -j DROP", True),
+        row("iptables, other subnet", True, "-A INPUT ! -s 10.49.20.0/24 -j DROP", False),
+        row("iptables, simulated drop", True, "-A INPUT -s 10.49.20.0/24 -j DROP", False),
+        row("no host address", False, "IN DROP -source 127.0.0.0/8,240.0.0.0/4", False),
+    ],
+)
+def test_source_rule_is_marked_if_an_unknown_address_may_match(tmp_path, has_subnet, rules, withholds):
+    site = Files(tmp_path / "site")
+    address = "interface Vlan1\n ip address 10.49.20.1 255.255.255.0\n" if has_subnet else ""
+    site.write("sw1.cfg", f"hostname sw1\nip igmp snooping querier address 10.49.20.1\n{address}end\n")
+    if rules.startswith("-A"):
+        site.write("n1.txt", iptables("filter", rules)[1])
+    else:
+        site.write("cluster.fw", f"{ON}[RULES]\n{rules}\n")
+
+    assert len(marked_rules(import_site(site.folder))) == withholds
+
+
 @pytest.mark.parametrize(("file", "exit_code"), [(DNAT, UNVERIFIED), (DOCKER, PASSED)])
 def test_omitted_rule_withholds_a_prediction_and_the_fix_of_another_fault(tmp_path, file, exit_code):
     site = write_layout(tmp_path / "site", KNET, file)

@@ -26,6 +26,8 @@ class HostRules:
     """Whether bridged packets traverse the rules (br_netfilter), or None if the input does not show it."""
     zones_from: str = ""
     """The network configuration whose firewalld zones these rules already include."""
+    is_of_guest: bool = False
+    """Whether the rules were printed from the firewall file of a Proxmox VE guest."""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from ipaddress import IPv4Address
 from itertools import product
 
 from _mcast.assumptions import Assumption
@@ -13,6 +14,7 @@ from _mcast.net.protocols.firewall.outcomes import (
     RuleEffect,
     flow_drops,
     host_results,
+    matched_interfaces_and_sources,
     on_possible_interfaces,
     packet_drops,
     source_translation,
@@ -102,6 +104,13 @@ class NodeFirewall:
     def may_drop_partly(self) -> bool:
         """Whether ``partial_drops`` can have a result."""
         return any(rules.ruleset.may_drop_partly for rules in self._filters)
+
+    def distinct_sources(self) -> Iterator[IPv4Address]:
+        """Yield IPv4 host addresses from each range that the rules for UDP and IGMP distinguish."""
+        for rules, direction in product(self._filters, Direction):
+            for first, last in matched_interfaces_and_sources(rules.ruleset, 4, direction)[1]:
+                ends = (IPv4Address(end % (1 << 32)) for end in (first - 1, first, last, last + 1))
+                yield from (end for end in ends if 0 < end.packed[0] < 224 and not end.is_loopback)
 
     def partial_drops(self, direction: Direction, packet: Packet) -> Iterator[tuple[Extent, Decision]]:
         """Yield the rules that pass a small packet, but not its flow at full size or at a high rate."""

@@ -2,8 +2,9 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import product
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast_site.facts.firewall import AddressSet
@@ -42,6 +43,9 @@ _NO_NODE = (
     "these rules belong to no known node and are ignored; put the file in a folder named after its node"
 )
 
+type Firewalls = tuple[FirewallFiles | None, Mapping[str, FirewallFiles | None]]
+"""A cluster.fw, and the firewall input of each node."""
+
 
 @dataclass(slots=True, kw_only=True)
 class _Input:
@@ -74,6 +78,7 @@ class SiteFirewalls:
         self._unassigned: list[Assumption] = []
         self._parsed = {file.member.name: file for file in site.files}
         self._cluster_files: list[Member] = []
+        self._unused_files: list[ConfigFile] = []
         for member in all_files(site.inputs):
             self._add_member(member)
         for rules in site.evidence.rules:
@@ -93,6 +98,15 @@ class SiteFirewalls:
     def of(self, node: str) -> FirewallFiles | None:
         """Return the firewall input of a node, or None if the node has none."""
         return self._files.get(node)
+
+    def alternatives(self) -> Iterator[Firewalls]:
+        """Yield the selected firewalls, and then those with each pasted, unassigned or differing .fw file."""
+        unused = [(file.item, _proxmox_files(file)) for file in self._unused_files]
+        clusters = [files for path, files in unused if path == _CLUSTER_PATH]
+        yield from ((shared, self._files) for shared in (self.shared, *clusters))
+        listed = {node: files for node, files in self._files.items() if files and files.replaces_shared}
+        hosts = (dict.fromkeys(self._files, files) | listed for path, files in unused if path == _HOST_PATH)
+        yield from product((self.shared, *clusters) if self.shared or not clusters else clusters, hosts)
 
     def _owner(self, host: str, source: str) -> _Input | None:
         return self._inputs.get(source_device(self._site.aliases.get(host, host), source, self._inputs))
@@ -155,15 +169,19 @@ class SiteFirewalls:
         found = self._owner(host, member.name)
         file = ConfigFile(_HOST_PATH, member.name, read_text(member))
         if found is None:
+            self._unused_files.append(file)
             self._ignore(member.name, _NO_NODE)
         elif found.host_file is None:
             found.host_file = file
         elif found.host_file.text.split() != file.text.split():
+            self._unused_files.append(file)
             self._ignore(member.name, f"this file differs from {found.host_file.name}, which is used")
 
     def _add_rules(self, rules: HostRules) -> None:
         if PROXMOX_FILE.search(rules.source) or firewalld_item(rules.source):
             return  # These files are compiled separately.
+        if rules.tool == PROXMOX and not rules.is_of_guest:
+            self._unused_files.append(_pasted_file(rules))
         found = self._owner(rules.host, rules.source)
         if found is None:
             self._ignore(rules.source, _NO_NODE)
@@ -184,14 +202,9 @@ class SiteFirewalls:
         chosen = separate[-1] if separate else max(self._cluster_files, key=lambda m: counts[texts[m.name]])
         for name, text in texts.items():
             if text != texts[chosen.name]:
+                self._unused_files.append(ConfigFile(_CLUSTER_PATH, name, text))
                 self._ignore(name, f"this file differs from {chosen.name}, which is used for all nodes")
-        return FirewallFiles(
-            tool=PROXMOX,
-            files=((_CLUSTER_PATH, chosen.name),),
-            contents=((_CLUSTER_PATH, texts[chosen.name]),),
-            originals=(HostFile(path=_CLUSTER_PATH, name=chosen.name, text=read_text(chosen)),),
-            proxmox=ConfigFile(_CLUSTER_PATH, chosen.name, read_text(chosen)),
-        )
+        return _proxmox_files(ConfigFile(_CLUSTER_PATH, chosen.name, read_text(chosen)))
 
     def _select(self, found: _Input) -> FirewallFiles | None:
         """Choose between the listings and the files of each tool."""
@@ -289,6 +302,30 @@ class SiteFirewalls:
                     yield AssumptionCode.FIREWALL_NOT_PARSED.assumption(
                         file=file.member.name, line=number, reason="the included files are not evaluated"
                     )
+
+
+def _proxmox_files(file: ConfigFile) -> FirewallFiles:
+    return FirewallFiles(
+        tool=PROXMOX,
+        files=((file.item, file.name),),
+        contents=((file.item, file.text.strip("\n")),),
+        originals=(HostFile(path=file.item, name=file.name, text=file.text),),
+        proxmox=file,
+    )
+
+
+def _pasted_file(rules: HostRules) -> ConfigFile:
+    """Return pasted rules as cluster.fw or as host.fw, depending on their content."""
+    rows = dict(zip(rules.numbers, rules.lines, strict=True))
+    lines = [rows.get(number, "") for number in range(1, max(rows) + 1)]
+    cluster, host = (
+        parse_firewall_file("", lines, scope) for scope in (FirewallScope.CLUSTER, FirewallScope.HOST)
+    )
+    is_shared = cluster.aliases or cluster.ipsets or cluster.groups or cluster.options.keys() - host.options
+    is_complete = "enable" in cluster.options and len(cluster.problems) <= len(host.problems)
+    return ConfigFile(
+        _CLUSTER_PATH if is_shared or is_complete else _HOST_PATH, rules.source, "\n".join(lines)
+    )
 
 
 def _is_own_bridge_table(table: Table) -> bool:

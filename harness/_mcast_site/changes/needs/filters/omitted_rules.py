@@ -5,7 +5,9 @@ An omitted rule is evaluated without the path and the imported drops, because it
 
 from collections.abc import Iterator
 from dataclasses import replace
-from ipaddress import IPv4Address
+from functools import partial
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network
+from itertools import product
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.conditions import Field
@@ -14,6 +16,7 @@ from _mcast.net.protocols.firewall.packet import IGMP, INTERFACE, UDP, Direction
 from _mcast.net.protocols.firewall.packet_state import ACK, SYN
 from _mcast.plan.types.filtering import report_packet
 from _mcast_site.facts.traffic import COROSYNC_PORT
+from _mcast_site.ingest.draft.addresses import configured_addresses
 from _mcast_site.ingest.draft.firewall.node_rules import (
     Traffic,
     imported_lines,
@@ -22,11 +25,12 @@ from _mcast_site.ingest.draft.firewall.node_rules import (
     to_ports,
     with_only_omitted_drops,
 )
-from _mcast_site.ingest.draft.model import Draft
+from _mcast_site.ingest.draft.model import Draft, DraftNode
 from _mcast_site.ingest.draft.text import STREAM_GROUP
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
 from _mcast_site.ingest.node_firewalls.files import FirewallFiles
+from _mcast_site.ingest.node_firewalls.firewall import Decision, NodeFirewall
 from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from ..assessment import Assessment
 from ..catalogue import corosync_needs
@@ -63,50 +67,63 @@ def needed_traffic(assessment: Assessment) -> Traffic:
 
 def omitted_rules(site: Site, state: SiteState) -> Iterator[Assumption]:
     """Yield the rules that may drop or translate corosync's packets, but that an imported scenario lacks."""
-    firewalls = {name: _omitted_part(files) for name, files in state.firewalls.items()}
-    assessment = Assessment(replace(state, firewalls=firewalls))
-    doubts = list(link_layer_doubts(site.evidence.rules, (), corosync_traffic(assessment)))
+    doubts = list(link_layer_doubts(site.evidence.rules, (), corosync_traffic(Assessment(state))))
     yield from doubts
     known = {(doubt.file, doubt.line) for doubt in doubts}
     for files in filter(None, state.firewalls.values()):
         known.update(place for table in files.tables for place in imported_lines(table))
-    for connection in _connections(state):
-        translation = with_nat(ConnectionOutcome(), connection, state.hosts, state.firewall)
-        for outcome in (assessment.tracer.evaluate_firewalls(connection), translation):
-            if outcome.place and outcome.place not in known:
-                known.add(outcome.place)
-                yield _omission(*outcome.place, outcome.reason)
+    outcomes = [
+        with_nat(ConnectionOutcome(), each, state.hosts, state.firewall) for each in _connections(state)
+    ]
+    for shared, own in SiteFirewalls(site, list(state.hosts)).alternatives():
+        firewalls = {name: _omitted_part(files) for name, files in own.items()}
+        tracer = Assessment(replace(state, firewalls=firewalls, shared_firewall=shared)).tracer
+        outcomes += map(tracer.evaluate_firewalls, _connections(state))
+    for outcome in outcomes:
+        if outcome.place and outcome.place not in known:
+            known.add(outcome.place)
+            yield _omission(*outcome.place, outcome.reason)
 
 
 def omitted_stream_rules(site: Site, draft: Draft) -> Iterator[Assumption]:
     """Like ``omitted_rules``, but for the stream that replaces corosync's multicast in a draft."""
     yield from stream_doubts(site.evidence.rules)
-    files = SiteFirewalls(site, [node.name for node in draft.nodes])
-    datagrams = {node.name: _stream_packet(node.address or _UNKNOWN_ADDRESS) for node in draft.nodes}
-    for node in draft.nodes:
-        own, sent = _omitted_part(files.of(node.name)), datagrams[node.name]
-        firewall = compile_node_firewall(
-            files.shared,
-            own,
-            node=node.name,
-            host=None,
-            cluster=None,
-            management=None,
-            assumes_multicast=True,
+    # A subnet without a configured address is a guess from the address of a querier.
+    configured = (address for found in site.devices for address in configured_addresses(found.device))
+    subnet = IPv4Network(draft.subnet or "0.0.0.0/0")
+    is_known = any(IPv4Interface(address).ip in subnet for address in configured)
+    alternatives = SiteFirewalls(site, [node.name for node in draft.nodes]).alternatives()
+    for (shared, own), node, sender in product(alternatives, draft.nodes, draft.nodes):
+        compiled = partial(
+            compile_node_firewall, shared, node=node.name, host=None, cluster=None, management=None
         )
-        packets = [(Direction.IN, packet) for name, packet in datagrams.items() if name != node.name]
-        packets += (Direction.OUT, sent), (Direction.OUT, report_packet(sent.source, _GROUP, records=False))
-        interface = node.renamed_interfaces.get(INTERFACE, INTERFACE)
-        for direction, packet in packets:
-            decision = firewall.decide(direction, replace(packet, interface=interface))
-            if not decision.passes:
-                reason = f"the firewall of {node.name} may drop the stream: {decision.reason}"
-                yield _omission(decision.file, decision.line, reason)
+        omitted = compiled(_omitted_part(own[node.name]), assumes_multicast=True)
+        whole = compiled(own[node.name], assumes_multicast=True)
+        source = IPv4Address(sender.address or _UNKNOWN_ADDRESS)
+        drops = partial(_stream_drops, node=node, is_sender=sender is node)
+        found = drops(omitted, [source])
+        if sender.has_made_up_address or not sender.address:
+            others = [each for each in whole.distinct_sources() if each in subnet or not is_known]
+            # An imported rule counts too, unless the scenario already shows a fault of this firewall.
+            found += drops(omitted if drops(whole, [source]) else whole, others)
+        for decision in found:
+            reason = f"the firewall of {node.name} may drop the stream: {decision.reason}"
+            yield _omission(decision.file, decision.line, reason)
 
 
-def _stream_packet(sender: str) -> Packet:
-    packet = Packet(protocol=UDP, source=IPv4Address(sender), destination=_GROUP, size=SMALL_PACKET)
-    return replace(packet, source_port=CLIENT_PORT, destination_port=COROSYNC_PORT)
+def _stream_drops(
+    firewall: NodeFirewall, sources: list[IPv4Address], *, node: DraftNode, is_sender: bool
+) -> list[Decision]:
+    """Return the decisions against the datagrams from some sources, and against a sender's reports."""
+    packets = [
+        Packet(protocol=UDP, source=source, destination=_GROUP, size=SMALL_PACKET) for source in sources
+    ]
+    packets = [replace(each, source_port=CLIENT_PORT, destination_port=COROSYNC_PORT) for each in packets]
+    packets += (report_packet(source, _GROUP, records=False) for source in sources if is_sender)
+    direction = Direction.OUT if is_sender else Direction.IN
+    interface = node.renamed_interfaces.get(INTERFACE, INTERFACE)
+    decisions = (firewall.decide(direction, replace(packet, interface=interface)) for packet in packets)
+    return [decision for decision in decisions if not decision.passes]
 
 
 def _omitted_part(files: FirewallFiles | None) -> FirewallFiles | None:
@@ -119,7 +136,7 @@ def _omitted_part(files: FirewallFiles | None) -> FirewallFiles | None:
 
 
 def _omission(file: str, line: int, effect: str) -> Assumption:
-    reason = f"the scenario omits this rule, but {effect}"
+    reason = f"the scenario does not reproduce the effect of this rule: {effect}"
     return AssumptionCode.FIREWALL_RULE.assumption(file=file, line=line, reason=reason)
 
 

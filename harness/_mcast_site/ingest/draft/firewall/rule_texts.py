@@ -7,6 +7,7 @@ everything is then assumed to apply to lo, which is usually the case. ``ebtables
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import lru_cache
 from itertools import takewhile, zip_longest
 
@@ -32,6 +33,7 @@ UNSUPPORTED_RULE = "# unsupported rule:"
 _LEGACY_WARNING = "# Warning: iptables-legacy tables present"
 _SECTION = r"\[(?:OPTIONS|RULES|ALIASES|IPSET [\w-]+|group [\w-]+)\]"
 _ADDRESS = r"[\da-fA-F]*[.:][\da-fA-F.:/]+"
+_GUEST_COMMAND = re.compile(r"cat (?:\S*/)?\d+\.fw")
 _ZONE = r"[\w-]+ \((?:default, )?active\)$"
 _UNEVALUATED = {
     "ebtables": (r"Bridge table: \w+$", r"Bridge (?:table|chain): |(?:\d+\. )?-[-\w]+ |$"),
@@ -39,7 +41,7 @@ _UNEVALUATED = {
         _SECTION,
         (
             rf"\s*(?:{_SECTION}|#|$|\w+: ?\S|\|?(?:IN|OUT|FORWARD|GROUP) |(?:[\w-]+\s+|!)?{_ADDRESS}(?:\s|$)"
-            r"|!?(?:dc|guest)/[\w-]+)"
+            r"|!?(?:dc|guest)/[\w-]+|!?[\w-]+\s*(?:#|$))"
         ),
     ),
     "ufw": (r"Status: active$", r"[A-Z][a-z ]+: |\s*(?:To|--) |.* (?:ALLOW|DENY|REJECT|LIMIT) |$"),
@@ -68,7 +70,9 @@ def read(lines: Sequence[Line], first: int, host: str, source: str, command: str
         used = [line for line in taken if line.text.strip()[:1] not in {"", "#", "|"}]
         # Proxmox VE skips an option that has a comment, so its lines keep the comment marker.
         texts = tuple("".join(line.text.partition("#")[: 1 + (tool == PROXMOX)]).strip() for line in used)
-        return reading(len(taken), used, texts, host, source, tool)
+        parsed = reading(len(taken), used, texts, host, source, tool)
+        is_of_guest = _GUEST_COMMAND.fullmatch(command) is not None
+        return replace(parsed, rules=[replace(rules, is_of_guest=is_of_guest) for rules in parsed.rules])
     taken = leading_output(lines_from(lines, first))
     arranged = table_lines(taken, lines[:first]) if is_nft(lines[first].text) else taken
     rules: list[HostRules] = []
