@@ -345,6 +345,29 @@ def test_link_layer_rule_for_an_old_or_ignored_service_is_no_doubt(tmp_path, opt
     assert check_change(site, site, lab=False, **options).status == "passed"
 
 
+@pytest.mark.parametrize(
+    ("files", "requires_healthy", "status"),
+    [
+        row("pasted drop", ticket(cluster=ON + UDP_DROP), True, "unverified"),
+        row("pasted drop in both states", ticket(cluster=ON + UDP_DROP), False, "passed"),
+        row("pasted drop while the firewall is off", ticket(cluster=OFF + UDP_DROP), True, "passed"),
+        row("pasted drop of another service", ticket(cluster=ON + SMTP_DROP), True, "passed"),
+        row("host.fw of no node", {"cluster.fw": ON, "host.fw": UDP_DROP}, True, "unverified"),
+        row("harmless host.fw of no node", {"cluster.fw": ON, "host.fw": SMTP_DROP}, True, "passed"),
+    ],
+)
+def test_healthy_cluster_requires_harmless_rules_outside_the_selected_files(
+    tmp_path, files, requires_healthy, status
+):
+    site = Files(shutil.copytree(LAYOUTS / KNET, tmp_path / "site"))
+    for name, text in files.items():
+        site.write(name, text)
+
+    assert (
+        check_change(site.folder, site.folder, require_healthy=requires_healthy, lab=False).status == status
+    )
+
+
 def test_rehearsal_doubts_a_link_layer_rule_that_drops_ssh(tmp_path):
     old, new = (write_layout(tmp_path / name, KNET, tcp_drop("tcp dport 22")) for name in ("old", "new"))
     new.substitute("corosync.conf", "config_version: 3", "config_version: 4\n  token: 5000")

@@ -6,13 +6,14 @@ from functools import partial
 from typing import NamedTuple
 
 from _mcast.assumptions import Assumption, AssumptionCode
+from _mcast_site.changes.needs.assessment import Assessment
 from _mcast_site.changes.needs.catalogue import QUORUM
 from _mcast_site.changes.needs.crossings import traced_routes
 from _mcast_site.changes.needs.end_state.host_behaviour import reload_assumptions, tolerated_mtu_races
 from _mcast_site.changes.needs.end_state.limits import limit_assumptions
 from _mcast_site.changes.needs.end_state.results import gateway_need, subnet_routes
 from _mcast_site.changes.needs.end_state.subnets import configured_nodes
-from _mcast_site.changes.needs.filters.omitted_rules import corosync_traffic, needed_traffic
+from _mcast_site.changes.needs.filters.omitted_rules import corosync_traffic, needed_traffic, unselected_rules
 from _mcast_site.changes.needs.start_state.start_comparison import start_mismatches
 from _mcast_site.ingest.cluster_inputs.config_copies import cluster_differences
 from _mcast_site.ingest.draft.firewall.node_rules import link_layer_doubts
@@ -189,14 +190,18 @@ def _with_gateway_code(finding: ReplacedGateway, needs: NeedsCheck) -> Finding:
     return finding
 
 
-def _link_layer_doubts(needs: NeedsCheck, new: Site) -> Iterator[Unverified]:
+def _unevaluated_rules(needs: NeedsCheck, new: Site) -> Iterator[Unverified]:
     """Yield the unevaluated rules that only NEW may match, or all that it may match if it must be healthy."""
     traced = [table for files in needs.new.firewalls.values() if files for table in files.tables]
-    matching = partial(link_layer_doubts, new.evidence.rules, traced)
+    searches: list[Callable[[Assessment], Iterable[Assumption]]] = [partial(unselected_rules, new)]
+    if new.evidence.rules:
+        matching = partial(link_layer_doubts, new.evidence.rules, traced)
+        searches.append(lambda assessment: matching(corosync_traffic(assessment)))
+        searches.append(lambda assessment: matching(needed_traffic(assessment)))
     untested = []
-    for traffic_of in (corosync_traffic, needed_traffic) if new.evidence.rules else ():
-        tested = [] if needs.requires_healthy else list(matching(traffic_of(needs.before)))
-        untested += [rule for rule in matching(traffic_of(needs.after)) if rule not in tested]
+    for search in searches:
+        tested = [] if needs.requires_healthy else list(search(needs.before))
+        untested += [rule for rule in search(needs.after) if rule not in tested]
     for rule in dict.fromkeys(untested):
         yield Unverified(file=rule.file, line=rule.line, text=rule.text, reason=rule.reason, needs_input=True)
 
@@ -234,7 +239,7 @@ CHECKS = (
     _Check(_EVERY_STATE, lambda change: node_faults(change.needs)),
     _Check(_EVERY_STATE, lambda change: change.needs.tracking_assumptions()),
     _Check(_EVERY_STATE, _untested_paths),
-    _Check(_END_STATE, lambda change: _link_layer_doubts(change.needs, change.sites[1])),
+    _Check(_END_STATE, lambda change: _unevaluated_rules(change.needs, change.sites[1])),
     _Check(_END_STATE, lambda change: _outdated_copies(change.needs, *change.sites)),
     _Check(_END_STATE, lambda change: lost_tolerance(change.needs)),
     _Check(_END_STATE, lambda change: closed_cluster_ports(change.needs)),

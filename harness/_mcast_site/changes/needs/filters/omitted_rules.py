@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
-from itertools import product
+from itertools import islice, product
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.conditions import Field
@@ -83,6 +83,18 @@ def omitted_rules(site: Site, state: SiteState) -> Iterator[Assumption]:
         if outcome.place and outcome.place not in known:
             known.add(outcome.place)
             yield _omission(*outcome.place, outcome.reason)
+
+
+def unselected_rules(site: Site, assessment: Assessment) -> Iterator[Assumption]:
+    """Yield the rules of the pasted, unassigned or differing .fw files that may block a need."""
+    state = assessment.state
+    for shared, own in islice(SiteFirewalls(site, list(state.hosts)).alternatives(), 1, None):
+        tracer = Assessment(replace(state, firewalls=own, shared_firewall=shared)).tracer
+        for connection in (connection for need in assessment.catalogue for connection in need.connections):
+            place = tracer.evaluate_firewalls(connection).place
+            if place and place != assessment.tracer.evaluate_firewalls(connection).place:
+                reason = "this rule may block the cluster's traffic; save the file in the folder of its node"
+                yield AssumptionCode.FIREWALL_RULE.assumption(file=place[0], line=place[1], reason=reason)
 
 
 def omitted_stream_rules(site: Site, draft: Draft) -> Iterator[Assumption]:
