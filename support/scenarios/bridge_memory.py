@@ -24,7 +24,7 @@ CASES = {
     "IPv6": ({"prefix": "ff15::"}, True),
     "blocked stream": ({"rules": [_TRACKING, _BLOCKING]}, True),
     "low rate": ({"rate": 2}, False),
-    "no tracking": ({"rules": ["-A FORWARD -p tcp -j DROP"], "rate": 7}, False),
+    "no tracking": ({"rules": ["-A FORWARD -p tcp -j DROP"]}, False),
     "slight loss": ({"fault": "from: a, to: s1, loss: 0.1%"}, False),
     "outage": ({"fault": "from: a, to: s1, loss: 100%"}, False),
     "loss after the bridge": ({"fault": "from: s2, to: b, loss: 5%"}, False),

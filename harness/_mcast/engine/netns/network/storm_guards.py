@@ -18,6 +18,7 @@ from _mcast.engine.common.base import Emit
 from _mcast.engine.common.guest import is_guest_kernel
 from _mcast.errors import HostRefusedError, LoopError
 from _mcast.name_matching import format_names
+from _mcast.net.protocols.fragments import packet_sizes
 from _mcast.net.sockets.loop import Alarm, Loop
 from _mcast.net.wire import probe
 from _mcast.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6
@@ -235,10 +236,12 @@ def may_bridge_frames(words: Sequence[str]) -> bool:
 
 
 def _stream_rate_per_s(plan: Plan) -> int:
-    """Return twice the rate at which the senders of all streams send datagrams."""
+    """Return twice the rate at which the senders of all streams send packets, including fragments."""
     rate_per_s = 0
     for stream in plan.streams:
         copies = 1 if stream.cast is Cast.MULTICAST else len(stream.receivers)
+        mtu = min(host.mtu for host in plan.hosts)
+        copies *= len(packet_sizes(stream.size, mtu, stream.group.version))
         rate_per_s += round(2 * len(stream.senders) * copies * max(stream.rate_per_s, stream.burst - 1))
     return rate_per_s
 
@@ -246,7 +249,9 @@ def _stream_rate_per_s(plan: Plan) -> int:
 def _limits(plan: Plan, *, runs_programs: bool) -> list[nft.Rule]:
     """Return the rules that drop the frames which a plan's own traffic cannot explain."""
     rate_per_s = _PROGRAM_RATE_PER_S if runs_programs or plan.tools or plan.bulk else _SPARE_RATE_PER_S
-    rate_per_s += _stream_rate_per_s(plan)
+    # The limit of a Linux bridge counts a flooded frame once for each port to which it is forwarded.
+    ports = (planned_words(plan, name).count("master") for name in plan.linux_hosts)
+    rate_per_s += _stream_rate_per_s(plan) * max([1, *(count - 1 for count in ports)])
     reports_per_s = _REPORTS_PER_S + sum(len(stream.receivers) for stream in plan.streams)
     speed = max(1.0, plan.speed)
     rules = [(*_TO_GROUP, *_drop_above(rate_per_s * speed, burst=rate_per_s))]
