@@ -4,7 +4,7 @@ A real host then stops sending at a random time, which a run with permanent neig
 """
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import chain, combinations, pairwise, product
 from typing import NamedTuple
@@ -111,7 +111,7 @@ def _blocked_periods(network: NetworkState, expectation: Expectation) -> Iterato
     """
     history = network.history
     paths = chain.from_iterable(_connections(history, expectation))
-    flows = [flow for path in paths for flow in path if flow.stream.group.version == 6 or history.plan.vxlans]
+    flows = list(_flows_at_risk(network, chain.from_iterable(paths)))
     from_s, end_s = _sensitive_from_s(expectation, math.inf) - QUEUED_S, end_time_s(expectation)
     changes_s = {flow.stream.start_s for flow in flows}
     changes_s.update(stream.stop_s for stream in history.plan.streams)  # ends an excess at a rate limit
@@ -129,6 +129,33 @@ def _blocked_periods(network: NetworkState, expectation: Expectation) -> Iterato
         )
         for period in pairwise(sorted({start_s, until_s}.union(*tables))):
             yield since_s, *period
+
+
+def _flows_at_risk(network: NetworkState, flows: Iterable[_Flow]) -> Iterator[_Flow]:
+    """Yield the flows whose neighbour resolution a device or a VXLAN may stop.
+
+    A plain underlay carries ARP if the run has delivered all multicast of a mesh, and all unicast back.
+    """
+    history, plan = network.history, network.history.plan
+    has_ipv6_underlay = any(vxlan.group.version == 6 for vxlan in plan.vxlans)
+    is_plain = not (has_ipv6_underlay or plan.routers or has_packet_filters(plan))
+    multicast = {stream.name: stream for stream in plan.streams if is_plain and stream.cast is Cast.MULTICAST}
+
+    def is_lossless(stream: PlanStream | None, sender: str, receiver: str) -> bool:
+        if stream is None or sender not in stream.senders or len(plan.interfaces_of(sender)) != 1:
+            return False
+        return 0 not in (history.flow(stream.number, sender).heard.get(receiver) or b"\0")
+
+    for flow in flows:
+        stream, sender, receiver, _ = flow
+        if stream.group.version == 6 or (
+            plan.vxlans
+            and not (
+                is_lossless(multicast.get(stream.name), sender, receiver)
+                and is_lossless(stream, receiver, sender)
+            )
+        ):
+            yield flow
 
 
 def _is_blocked(network: NetworkState, flows: list[_Flow], at_s: float) -> bool:
