@@ -20,8 +20,11 @@ _QUERIER = _SNOOPING + ", querier: {query_interval: 12s, max_response: 10s}}"
 _IPV4 = "239.1.1.1"
 _NO_IGMP_QUERIER = "profile: class-c, membership_interval: 30s"
 _LIMITED = _UNMANAGED + ", storm_control: 1/s"
+_LOOSELY_LIMITED = _UNMANAGED + ", storm_control: 30/s"
 _STORM = "storm: {group: 239.2.2.2, senders: [n1, n2], receivers: [n1, n2], rate: 20/s}"
 _IN_STORM = {"other": _STORM, "start_s": 5.37, "from_s": 6}
+_PINGS = "storm: {omping: [n1, n2], interval: 50ms}"
+_RING = "storm: {corosync: [n1, n2], messages: 50/s}"
 _ONE_WAY = "{at: 5s, partition: {from: host2, to: host1}}"
 
 
@@ -77,6 +80,8 @@ BLOCKED = {
         "fails on host1",
     ),
     "storm control": (_switched(_LIMITED, **_IN_STORM), "storm control on a limits port"),
+    "omping at a rate limit": (_switched(_LIMITED, **_IN_STORM | {"other": _PINGS}), "storm control on a"),
+    "cluster at a rate limit": (_switched(_LOOSELY_LIMITED, **_IN_STORM | {"other": _RING}), "storm control"),
     "storm control in the underlay": (_overlay(_LIMITED, **_IN_STORM), "storm control on a limits port"),
 }
 """The scenarios in which Linux loses the unicast, each with a part of the cause."""
@@ -92,7 +97,8 @@ WORKING = {
     "resolved before the underlay group expires": _overlay(_NO_IGMP_QUERIER, from_s=71),
     "ARP request from the peer": _overlay(_UNMANAGED + ", storm_control: {p1: 0/s}", from_s=71),
     "resolved before the storm": _switched(_LIMITED, other=_STORM.replace("rate", "start: 5s, rate")),
-    "storm below the limit": _switched(_LIMITED.replace("1/s", "50/s"), **_IN_STORM),
+    "storm below the limit": _switched(_LOOSELY_LIMITED, **_IN_STORM),
+    "omping below the limit": _switched(_LOOSELY_LIMITED, **_IN_STORM | {"other": _PINGS}),
     "ARP in a storm": _switched(_LIMITED, group=_IPV4, **_IN_STORM),
 }
 """The scenarios in which Linux delivers the unicast."""

@@ -1,11 +1,12 @@
 """Explanations for storm control, which drops incoming multicast above a rate limit."""
 
 import math
+from collections.abc import Iterator
 from dataclasses import replace
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.storm_control import PortLimit
-from _mcast.plan.types.model import Cast, End, PlanStream
+from _mcast.plan.types.model import Cast, End, Plan, PlanStream
 from _mcast.plan.types.overlays import HEADERS
 from . import rules
 from .model import Hop
@@ -31,14 +32,24 @@ def trace_single_packet(case: TracedDatagram, end: End) -> tuple[float, str]:
     if not (limit := _limit_at(case, end)):
         return 1.0, ""
     packets = busy_s = arrivals_per_s = 0.0
-    for stream in case.network.plan.streams:
+    for stream in (*case.network.plan.streams, *_tool_streams(case.network.plan)):
         if count := stream.burst * _comes_in(case, stream, end):
             packets += count * (case.at_s - stream.start_s) / stream.period_s
             busy_s = max(busy_s, case.at_s - stream.start_s)
             arrivals_per_s += 1 / stream.period_s
     if packets <= limit * busy_s + math.ceil(limit):
         return 1.0, ""
-    return limit / (limit + arrivals_per_s), f"{_describe_limit(case, end, limit)}, which the streams exceed"
+    return limit / (
+        limit + arrivals_per_s
+    ), f"{_describe_limit(case, end, limit)}, which other traffic exceeds"
+
+
+def _tool_streams(plan: Plan) -> Iterator[PlanStream]:
+    """Yield the tools' datagrams. A ping tool sends a separate reply to the group for each client."""
+    for tool in plan.tools:
+        for stream in tool.answers():
+            clients = sum(stream.senders[0] in tool.peers_of(host) for host in tool.hosts)
+            yield stream if tool.asks_group or tool.program == "corosync" else replace(stream, burst=clients)
 
 
 def _limit_at(case: TracedDatagram, end: End) -> float | None:

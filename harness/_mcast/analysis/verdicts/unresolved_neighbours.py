@@ -114,7 +114,8 @@ def _blocked_periods(network: NetworkState, expectation: Expectation) -> Iterato
     flows = list(_flows_at_risk(network, chain.from_iterable(paths)))
     from_s, end_s = _sensitive_from_s(expectation, math.inf) - QUEUED_S, end_time_s(expectation)
     changes_s = {flow.stream.start_s for flow in flows}
-    changes_s.update(stream.stop_s for stream in history.plan.streams)  # ends an excess at a rate limit
+    streams = chain(history.plan.streams, *(tool.answers() for tool in history.plan.tools))
+    changes_s.update(stream.stop_s for stream in streams)  # ends an excess at a rate limit
     times_s = {at_s for at_s in (*changes_s, *(step.at_s for step in history.steps)) if at_s < end_s}
     since_s = math.inf
     for start_s, until_s in pairwise((*sorted(times_s), end_s) if flows else ()):
