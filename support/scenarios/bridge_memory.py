@@ -9,12 +9,14 @@ source: a test
 duration: 8s
 network: {network}
 traffic:
-  bulky: {{group: "{prefix}1", port: 6000, senders: a, receivers: b, size: 60000, rate: {rate}/s}}
+  bulky: {{{bulky}}}
   feed: {{group: "{prefix}2", port: 7000, senders: c, receivers: d, size: {size}}}
 timeline: [{{at: 0s, impair: {{{fault}}}}}]
 expect: [{{deliver: feed, result: all}}]
 """
-_NODES = "a: {on: s1}, b: {on: s2}, c: {on: s3}, d: {on: s4}"
+_STREAM = 'group: "{prefix}1", port: 6000, senders: a, receivers: b, size: 60000, rate: {rate}/s'
+_RING = "corosync: [a, b], transport: udp, netmtu: 60000, size: 58000, messages: {rate}/s"
+_NODES = "a: {on: s1}, b: {on: s2, address: 10.77.0.9}, c: {on: s3}, d: {on: s4}"
 _TRACKING = "-A INPUT -m conntrack --ctstate NEW -j ACCEPT"
 _BLOCKING = "-A FORWARD -p udp --dport 6000 -j DROP"
 _DEFAULTS = {"fault": "from: a, to: s1, loss: 5%", "prefix": "239.1.1.", "rate": 15, "size": 4000}
@@ -23,6 +25,8 @@ CASES = {
     "lost fragments": ({}, True),
     "IPv6": ({"prefix": "ff15::"}, True),
     "blocked stream": ({"rules": [_TRACKING, _BLOCKING]}, True),
+    "cluster": ({"bulky": _RING}, True),
+    "cluster with slight loss": ({"bulky": _RING, "fault": "from: a, to: s1, loss: 0.1%"}, False),
     "low rate": ({"rate": 2}, False),
     "no tracking": ({"rules": ["-A FORWARD -p tcp -j DROP"]}, False),
     "slight loss": ({"fault": "from: a, to: s1, loss: 0.1%"}, False),
@@ -36,6 +40,7 @@ CASES = {
 def scenario(changes, *, is_real=False):
     """Return a scenario whose bridge is a ``forward_firewall``, or else a host that uses br_netfilter."""
     values = _DEFAULTS | changes
+    values["bulky"] = changes.get("bulky", _STREAM).format(**values)
     tool, rules = "ip6tables" if ":" in values["prefix"] else "iptables", changes.get("rules", [_TRACKING])
     switches = "switches: {s: {count: 4, profile: unmanaged}}"
     if is_real:

@@ -6,7 +6,7 @@ import pytest
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
-from multicast_harness import run_scenario
+from multicast_harness import open_lab, run_scenario
 from support.scenarios import bridge_memory
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
@@ -43,7 +43,7 @@ scenario: A program sends fragments to a host that accepts only some ports
 duration: 4s
 network:
   switches: {{sw: {{profile: unmanaged}}}}
-  nodes: {{a: {{on: sw}}, b: {{on: sw, {firewall}}}}}
+  nodes: {{a: {{on: sw}}, b: {{on: sw, address: 10.77.0.9, {firewall}}}}}
 programs:
   sender: {{on: a, run: [{python}, -c, "{send}"], may_exit: true}}
   receiver: {{on: b, run: [{python}, -uc, "{receive}"], may_exit: true}}
@@ -52,7 +52,7 @@ expect: [{{prints: receiver, line: received}}]
 """
 SEND = (
     "import socket, time; s = socket.socket(type=socket.SOCK_DGRAM); "
-    "[(s.sendto(bytes(SIZE), ('239.1.1.2', 5405)), time.sleep(1)) for _ in range(4)]"
+    "[(s.sendto(bytes(SIZE), ('DESTINATION', 5405)), time.sleep(1)) for _ in range(4)]"
 )
 RECEIVE = (
     "import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('', 5405)); "
@@ -96,13 +96,16 @@ def test_port_rule_for_later_fragments_never_passes_and_is_named(tmp_path):
         assert [item.code for item in outcome.counterexamples] == [AssumptionCode.KERNEL_VERSION]
 
 
+@pytest.mark.parametrize("destination", ["239.1.1.2", "10.77.0.9"])
 @pytest.mark.parametrize(("size", "is_loaded_by_program"), [(4000, False), (4000, True), (1000, False)])
-def test_port_rule_for_the_fragments_of_a_program_never_passes(tmp_path, size, is_loaded_by_program):
+def test_port_rule_for_the_fragments_of_a_program_never_passes(
+    tmp_path, size, is_loaded_by_program, destination
+):
     """An older kernel reads the zeros of the payload as a low port, and a newer kernel finds no port."""
     loader = f'loader: {{on: b, run: [nft, "{LOW_PORTS}"], may_exit: true}}'
     text = PROGRAMS.format(
         python=sys.executable,
-        send=SEND.replace("SIZE", str(size)),
+        send=SEND.replace("SIZE", str(size)).replace("DESTINATION", destination),
         receive=RECEIVE,
         firewall="" if is_loaded_by_program else f'firewall: {{nft: "{LOW_PORTS}"}}',
         loader=loader if is_loaded_by_program else "",
@@ -116,6 +119,19 @@ def test_port_rule_for_the_fragments_of_a_program_never_passes(tmp_path, size, i
         assert "meta l4proto udp drop" in outcome.verdicts[0].cause
 
 
+@pytest.mark.parametrize("size", [4000, 1000])
+def test_python_test_gets_the_counterexample_for_the_fragments_of_a_program(tmp_path, size):
+    network = NFT_HOST.partition("traffic:")[0].replace("RULE", "udp dport != 5405 drop")
+    (tmp_path / "a.scenario.yaml").write_text(network)
+    with open_lab("a.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
+        lab.nodes["b"].start(sys.executable, "-uc", RECEIVE, may_exit=True)
+        send = SEND.replace("SIZE", str(size)).replace("DESTINATION", "239.1.1.2")
+        lab.nodes["a"].run(sys.executable, "-c", send)
+        found = lab.counterexamples
+        lab._session.raised.update(found)  # the plugin would otherwise fail this test too
+    assert [item.code for item in found] == ([AssumptionCode.KERNEL_VERSION] if size > 1000 else [])
+
+
 @pytest.mark.parametrize("name", bridge_memory.CASES)
 def test_incomplete_datagrams_fill_the_memory_of_a_real_bridge(tmp_path, name):
     changes, is_dropped = bridge_memory.CASES[name]
@@ -126,3 +142,24 @@ def test_incomplete_datagrams_fill_the_memory_of_a_real_bridge(tmp_path, name):
 def test_lab_withholds_the_pass_if_a_real_bridge_would_be_full(tmp_path):
     outcome = run(tmp_path, bridge_memory.scenario({}))
     assert AssumptionCode.REASSEMBLY_MEMORY in {item.code for item in outcome.counterexamples}
+
+
+@pytest.mark.parametrize("destination", ["239.1.1.2", "10.77.0.9"])
+@pytest.mark.parametrize(("loss", "is_dropped"), [("5%", True), ("0.1%", False)])
+def test_fragments_of_a_program_fill_the_memory_of_a_bridge(tmp_path, destination, loss, is_dropped):
+    send = SEND.replace("SIZE", "60000").replace("DESTINATION", destination)
+    send = send.replace("sleep(1)", "sleep(1 / 15)").replace("range(4)", "range(120)")
+    programs = f"""programs:
+  sender: {{on: a, run: [{sys.executable}, -c, "{send}"], may_exit: true}}
+  receiver: {{on: b, run: [{sys.executable}, -c, "{RECEIVE}"], may_exit: true}}
+"""
+    changes = {
+        "bulky": "group: 239.1.1.1, senders: c, receivers: d",
+        "fault": f"from: a, to: s1, loss: {loss}",
+    }
+    real, planned = (
+        run(tmp_path, bridge_memory.scenario(changes, is_real=is_real) + programs)
+        for is_real in (True, False)
+    )
+    assert real.status is (Status.FAILED if is_dropped else Status.PASSED)
+    assert (AssumptionCode.REASSEMBLY_MEMORY in {item.code for item in planned.counterexamples}) is is_dropped

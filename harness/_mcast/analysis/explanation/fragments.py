@@ -53,19 +53,25 @@ def with_reassembly(case: TracedDatagram, hop: Hop, delivered: bool | None) -> H
     return replace(hop, passes=None, why=why, because=(because,), cause=cause)
 
 
-def may_arrive_incomplete(case: TracedDatagram, bridge: str) -> bool:
-    """Return whether a datagram's path can leave a bridge with fragments that complete no datagram."""
+def incomplete_share(case: TracedDatagram, bridge: str) -> float:
+    """Estimate the largest share of the datagrams that a path can leave incomplete at a bridge."""
     assert case.tracer is not None
     hops = list(case.tracer(case))
     if bridge not in (devices := [chassis_of(hop.device) for hop in hops]):
-        return False
+        return 0.0
     before = hops[: devices.index(bridge)]
     if (stop := next((hop for hop in before if hop.passes is False), None)) is not None:
         # A size limit passes the small last fragment, and a stateless port rule passes all but the first.
         remainder = list(case.tracer(replace(case, stream=replace(case.stream, size=0, port=0))))
         is_stateless = stop.kind is not HopKind.SWITCH or not case.network.switches[stop.device].reassembles
-        return is_stateless and all(hop.passes is not False for hop in remainder[: len(before)])
-    return any(hop.passes is None for hop in before) or any(item.duplicate for _, item in _impairments(case))
+        return float(is_stateless and all(hop.passes is not False for hop in remainder[: len(before)]))
+    impairments = [item for _, item in _impairments(case)]
+    share = sum(item.duplicate for item in impairments) / len(case.fragments)  # only the last copy remains
+    if lossy := [hop for hop in before if hop.passes is None]:
+        is_random = all(hop.kind is HopKind.CABLE for hop in lossy)
+        losses = (1 if item.rate_bit_s else item.effective_loss + item.corrupt for item in impairments)
+        share += 1 - max(1 - sum(losses), 0) ** len(case.fragments) if is_random else 1
+    return min(share, 1.0)
 
 
 def _impairments(case: TracedDatagram) -> Iterator[_Impaired]:

@@ -114,7 +114,7 @@ class FiltersSeen(MulticastRecord):
 
     Each item of ``rules`` is the input for the same item of ``tools``. ``unroutable`` lists the arrivals that
     reverse path filtering rejects, as "INTERFACE SOURCE". ``discards`` counts the packets that the kernel has
-    refused to send.
+    refused to send. The host has so far divided ``fragmented`` datagrams into ``fragments`` packets.
     """
 
     since_s: float
@@ -122,6 +122,8 @@ class FiltersSeen(MulticastRecord):
     rules: tuple[str, ...] = ()
     unroutable: tuple[str, ...] = ()
     discards: int = 0
+    fragmented: int = 0
+    fragments: int = 0
 
     def is_unroutable(self, interface: str, source: str) -> bool:
         """Return whether reverse path filtering is known to reject a source on an interface."""

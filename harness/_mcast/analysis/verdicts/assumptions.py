@@ -100,6 +100,12 @@ class Selector:
         if self._plan.bulk:
             from_s = _evaluated(self._history, expectation).from_s
             yield from idle_flow_assumptions(self._history, expectation, from_s)
+        yield from self.fragment_findings(expectation, tool)
+
+    def fragment_findings(
+        self, expectation: Expectation, tool: PlanTool | None = None
+    ) -> Iterator[Assumption]:
+        """Yield the counterexamples for the evaluated fragments that a real firewall may drop."""
         if self._has_firewalls and (flows := list(evaluated_flows(self._history, expectation, tool))):
             yield from fragment_assumptions(self._history, flows, end_time_s(expectation))
             yield from bridge_memory_assumptions(self._history, expectation, flows)

@@ -9,6 +9,7 @@ bridge with a ``forward_firewall``, whose memory all senders share.
 
 import math
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.fragments import (
@@ -23,15 +24,18 @@ from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectDelivery, Plan, Subject
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
-from ..explanation.fragments import may_arrive_incomplete
+from ..explanation.fragments import incomplete_share
 from ..explanation.network_state import NetworkState
 from ..explanation.subject import TracedDatagram
 from ..explanation.trace import hops_between
 from ..observations.history import History
 from .host_load import end_time_s
+lazy from .filters.program_fragments import program_streams
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """The margin allows for other random losses, and for drivers with somewhat larger buffers."""
+_MAX_RETRANSMISSIONS = 2500
+"""The number of token rotations for which corosync requests a lost message (fail_recv_const)."""
 _STEP_S = 1.0
 _INSTANT_S = 1e-6
 _BRIDGE_REASON = (
@@ -114,29 +118,53 @@ def bridge_memory_assumptions(
 
 
 def _fills_bridge(history: History, bridge: str, version: int, from_s: float, until_s: float) -> bool:
-    """Return whether the datagrams that no host behind a bridge has received can fill its memory."""
-    network, timeout_s = NetworkState(history, until_s), REASSEMBLY_TIMEOUT_S[version]
-    attached = [host.name for host in network.plan.hosts if network.switches[host.switch].chassis == bridge]
-    used = dict.fromkeys((*range(int(from_s), int(until_s)), until_s), 0)
-    for flow in (flow for flow in fragmented_flows(history.plan) if flow.stream.group.version == version):
-        stream, end_s = flow.stream, min(until_s, flow.stream.stop_s)
-        times_s = [end_s, *(step.at_s for step in history.steps if stream.start_s < step.at_s < end_s)]
-        behind = []
-        # A bridge also reassembles the flooded datagrams that none of its hosts has requested.
-        for name in {*flow.receivers, *(attached if stream.cast is Cast.MULTICAST else ())} - {flow.sender}:
-            case = TracedDatagram(
-                network=network,
-                stream=stream,
-                sender=flow.sender,
-                receiver=name,
-                at_s=end_s,
-                tracer=hops_between,
-            )
-            if any(may_arrive_incomplete(case.at(at_s - _INSTANT_S), bridge) for at_s in times_s):
-                behind.append(name)
-        for at_s in used if behind else ():
-            used[at_s] += min(_lost_bytes(history, [flow], name, at_s - timeout_s, at_s) for name in behind)
-    return max(used.values()) > _CRITICAL_BYTES
+    """Return whether incomplete datagrams of streams, tools and programs can fill a bridge's memory."""
+    plan, timeout_s = history.plan, REASSEMBLY_TIMEOUT_S[version]
+    streams = [*plan.streams, *program_streams(history, until_s)]
+    for tool in plan.tools:
+        for stream in tool.answers():
+            size = min(stream.size, tool.largest_payload) or 1
+            streams.append(replace(stream, size=size, burst=math.ceil(stream.size / size)))
+    times_s = (*range(int(from_s), int(until_s)), until_s)
+    used: dict[object, list[float]] = {}
+    for flow in fragmented_flows(plan, streams):
+        stream = flow.stream
+        if stream.group.version != version or not (shares := _shares_at(history, flow, bridge, until_s)):
+            continue
+        share = max(shares.values())
+        if any(tool.number == stream.number and tool.program == "corosync" for tool in plan.tools):
+            share = share / (1 - share) if share < 1 else _MAX_RETRANSMISSIONS
+        sizes: list[float] = []
+        for at_s in times_s:
+            if stream in plan.streams:  # the records show which datagrams no host behind the bridge has got
+                sizes.append(
+                    min(_lost_bytes(history, [flow], name, at_s - timeout_s, at_s) for name in shares)
+                )
+            else:
+                count = stream.sequence_at(at_s) - stream.sequence_at(at_s - timeout_s)
+                sizes.append(count * share * _incomplete_bytes(flow.sizes))
+        key = stream.name, stream.cast, flow.sender, stream.start_s  # the same for alternative streams
+        used[key] = max(used.get(key, []), sizes, key=sum)
+    return any(sum(sizes) > _CRITICAL_BYTES for sizes in zip(*used.values(), strict=True))
+
+
+def _shares_at(history: History, flow: FragmentedFlow, bridge: str, until_s: float) -> dict[str, float]:
+    """Return the share of a flow's datagrams that may be incomplete at a bridge, for each host behind it."""
+    stream, end_s = flow.stream, min(until_s, flow.stream.stop_s)
+    if stream.number == history.unused_stream_number:
+        history = history.with_datagram(history.plan, stream, (), has_arrived=False)
+    network = NetworkState(history, until_s)
+    # A bridge also reassembles the flooded datagrams that none of its hosts has requested.
+    attached = (host.name for host in network.plan.hosts if network.switches[host.switch].chassis == bridge)
+    times_s = [end_s, *(step.at_s for step in history.steps if stream.start_s < step.at_s < end_s)]
+    shares = {}
+    for name in {*flow.receivers, *(attached if stream.cast is Cast.MULTICAST else ())} - {flow.sender}:
+        case = TracedDatagram(
+            network=network, stream=stream, sender=flow.sender, receiver=name, at_s=end_s, tracer=hops_between
+        )
+        if share := max(incomplete_share(case.at(at_s - _INSTANT_S), bridge) for at_s in times_s):
+            shares[name] = share
+    return shares
 
 
 def _largest_datagram(plan: Plan, tool: PlanTool) -> tuple[int, ...]:

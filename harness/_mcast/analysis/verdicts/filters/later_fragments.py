@@ -6,16 +6,13 @@ Linux 7.2 finds none, and the model follows it. Linux 6.1 to 6.18 read unrelated
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace
-from itertools import chain, permutations
 
 from _mcast.analysis.explanation.lab_hosts.loaded_rules import recorded_firewall
-from _mcast.analysis.explanation.network_state import NetworkState
 from _mcast.analysis.observations.history import History
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
-from _mcast.net.protocols.fragments import udp_payload
 from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
 from _mcast.plan.router_rules import command_histories, firewall_at
 from _mcast.plan.types.filtering import dropping_rule
@@ -23,8 +20,8 @@ from _mcast.plan.types.filters import SwitchFilter
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectProgram, PlanHost, PlanStream, Subject
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
-lazy from _mcast.analysis.explanation.programs.datagram import ObservedDatagram
 from ..paths import networks_until, reachable_switches
+lazy from .program_fragments import program_streams
 
 _REASON = (
     "the firewall of {} treats the fragments of {} differently on Linux 6.1 to 6.18, where nft reads "
@@ -41,27 +38,12 @@ def evaluated_flows(
     if tool is not None:
         streams = [replace(stream, size=tool.largest_payload) for stream in tool.answers()]
     elif isinstance(expectation, ExpectProgram):
-        streams = list(_observed_streams(history, expectation.until_s))
+        streams = list(program_streams(history, expectation.until_s))
     for flow in fragmented_flows(history.plan, streams):
         if subject is not None and subject.audience is Audience.NAMED:
             yield replace(flow, receivers=tuple(name for name in subject.names if name != flow.sender))
         else:
             yield flow
-
-
-def _observed_streams(history: History, until_s: float) -> Iterator[PlanStream]:
-    """Yield a stream for the largest datagram from each host with programs to each member of its group."""
-    network = NetworkState(history)
-    for log, other in permutations(history.multicast.values(), 2):
-        mtu = min(host.mtu for host in history.plan.interfaces_of(log.host))
-        joined = {group for sample in other.samples for group in sample.groups}
-        records = sorted(chain.from_iterable(log.sent.values()), key=lambda seen: seen.max_size)
-        largest = {(seen.channel, seen.interface): seen for seen in records if seen.first_s <= until_s}
-        for seen in largest.values():
-            if seen.group in joined and seen.max_size > udp_payload(mtu, 6):
-                datagram = ObservedDatagram(network, replace(seen, size=seen.max_size), other.host)
-                if (derived := datagram.as_stream(has_arrived=True)) is not None:
-                    yield replace(derived[1], receivers=derived[1].watchers)
 
 
 def fragment_assumptions(

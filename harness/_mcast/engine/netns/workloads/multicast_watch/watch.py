@@ -197,6 +197,8 @@ class _HostWatch:
                 rules=tuple(text for _, text in rules),
                 unroutable=tuple(find_unroutable(self.flows.sources())),
                 discards=snmp_counter("Ip", "OutDiscards") if rules else 0,
+                fragmented=snmp_counter("Ip", "FragOKs"),
+                fragments=snmp_counter("Ip", "FragCreates"),
             )
         self._lab.emit(record)
 

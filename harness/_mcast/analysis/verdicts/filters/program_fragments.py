@@ -1,0 +1,71 @@
+"""Describe the fragmented datagrams that user programs have sent as streams."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import chain, product
+
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.explanation.programs.datagram import ObservedDatagram
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.multicast import MulticastLog
+from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
+from _mcast.net.protocols.fragments import udp_payload
+from _mcast.plan.types.model import Cast, PlanStream
+
+_INSTANT_S = 1e-3
+_DEFAULT_TTL = 64
+
+
+def program_streams(history: History, until_s: float) -> Iterator[PlanStream]:
+    """Yield the streams that begin before ``until_s`` and may exceed their sender's MTU."""
+    network = NetworkState(history)
+    for log in history.multicast.values():
+        others = [other for other in history.multicast.values() if other is not log]
+        mtu = min(host.mtu for host in history.plan.interfaces_of(log.host))
+        for seen in chain.from_iterable(log.sent.values()):
+            if seen.first_s > until_s or seen.max_size <= udp_payload(mtu, 6):
+                continue
+            if (derived := ObservedDatagram(network, seen, log.host).as_stream(has_arrived=True)) is None:
+                continue
+            members = (other for other in others if any(seen.group in item.groups for item in other.samples))
+            yield replace(
+                derived[1],
+                receivers=tuple(ObservedDatagram(network, seen, other.host).target.name for other in members),
+                size=seen.max_size,
+                start_s=seen.first_s,
+            )
+        yield from _unicast_streams(history, log, others, until_s)
+
+
+def _unicast_streams(
+    history: History, log: MulticastLog, others: list[MulticastLog], until_s: float
+) -> Iterator[PlanStream]:
+    """Yield the alternative streams that can explain a host's fragmentation counters.
+
+    A lab does not record unicast, so the datagrams may have gone to any UDP socket of another host.
+    """
+    seen = (
+        next((seen for seen in log.filters if seen.at_s >= until_s), log.filters[-1]) if log.filters else None
+    )
+    if seen is None or not seen.fragmented:
+        return
+    for sender, other in product(history.plan.interfaces_of(log.host), others):
+        ports = {EPHEMERAL_PORT}.union(*(sample.ports for sample in other.samples))
+        for address, port in product(filter(None, (sender.address, sender.address6)), sorted(ports)):
+            interfaces = history.plan.interfaces_of(other.host)
+            yield PlanStream(
+                name=f"the programs on {log.host}",
+                number=history.unused_stream_number,
+                cast=Cast.UNICAST,
+                group=address,
+                port=port,
+                source_specific=False,
+                senders=(sender.name,),
+                receivers=tuple(host.name for host in interfaces if address.version == 4 or host.address6),
+                watchers=(),
+                period_s=max(seen.at_s, _INSTANT_S) / seen.fragmented,
+                size=udp_payload(sender.mtu, 4) * seen.fragments // seen.fragmented,
+                ttl=_DEFAULT_TTL,
+                start_s=0.0,
+                stop_s=seen.at_s,
+            )
