@@ -81,7 +81,7 @@ BLOCKED = {
     ),
     "storm control": (_switched(_LIMITED, **_IN_STORM), "storm control on a limits port"),
     "omping at a rate limit": (_switched(_LIMITED, **_IN_STORM | {"other": _PINGS}), "storm control on a"),
-    "cluster at a rate limit": (_switched(_LOOSELY_LIMITED, **_IN_STORM | {"other": _RING}), "storm control"),
+    "cluster at a rate limit": (_switched(_LIMITED, **_IN_STORM | {"other": _RING}), "storm control on a"),
     "storm control in the underlay": (_overlay(_LIMITED, **_IN_STORM), "storm control on a limits port"),
 }
 """The scenarios in which Linux loses the unicast, each with a part of the cause."""

@@ -68,9 +68,9 @@ def incomplete_share(case: TracedDatagram, bridge: str) -> float:
     impairments = [item for _, item in _impairments(case)]
     share = sum(item.duplicate for item in impairments) / len(case.fragments)  # only the last copy remains
     if lossy := [hop for hop in before if hop.passes is None]:
-        is_random = all(hop.kind is HopKind.CABLE for hop in lossy)
-        losses = (1 if item.rate_bit_s else item.effective_loss + item.corrupt for item in impairments)
-        share += 1 - max(1 - sum(losses), 0) ** len(case.fragments) if is_random else 1
+        loss = sum(1 if item.rate_bit_s else item.effective_loss for item in impairments)
+        is_known = 0 < loss < 1 and all(hop.kind is HopKind.CABLE for hop in lossy)
+        share += 1 - (1 - loss) ** len(case.fragments) if is_known else 1
     return min(share, 1.0)
 
 

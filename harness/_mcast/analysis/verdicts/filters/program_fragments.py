@@ -10,6 +10,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.multicast import MulticastLog
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.fragments import udp_payload
+from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Cast, PlanStream
 
 _INSTANT_S = 1e-3
@@ -44,14 +45,13 @@ def _unicast_streams(
 
     A lab does not record unicast, so the datagrams may have gone to any UDP socket of another host.
     """
-    seen = (
-        next((seen for seen in log.filters if seen.at_s >= until_s), log.filters[-1]) if log.filters else None
-    )
+    seen = next(chain((item for item in log.filters if item.at_s >= until_s), reversed(log.filters)), None)
     if seen is None or not seen.fragmented:
         return
     for sender, other in product(history.plan.interfaces_of(log.host), others):
         ports = {EPHEMERAL_PORT}.union(*(sample.ports for sample in other.samples))
-        for address, port in product(filter(None, (sender.address, sender.address6)), sorted(ports)):
+        addresses: list[Address] = [sender.address, sender.address6] if sender.address6 else [sender.address]
+        for address, port in product(addresses, sorted(ports)):
             interfaces = history.plan.interfaces_of(other.host)
             yield PlanStream(
                 name=f"the programs on {log.host}",
