@@ -39,9 +39,8 @@ def trace_single_packet(case: TracedDatagram, end: End) -> tuple[float, str]:
             arrivals_per_s += 1 / stream.period_s
     if packets <= limit * busy_s + math.ceil(limit):
         return 1.0, ""
-    return limit / (
-        limit + arrivals_per_s
-    ), f"{_describe_limit(case, end, limit)}, which other traffic exceeds"
+    cause = f"{_describe_limit(case, end, limit)}, which other traffic exceeds"
+    return limit / (limit + arrivals_per_s), cause
 
 
 def _tool_streams(plan: Plan) -> Iterator[PlanStream]:

@@ -237,10 +237,10 @@ def may_bridge_frames(words: Sequence[str]) -> bool:
 
 def _stream_rate_per_s(plan: Plan) -> int:
     """Return twice the rate at which the senders of all streams send packets, including fragments."""
+    mtu = min((host.mtu for host in plan.hosts), default=0)
     rate_per_s = 0
     for stream in plan.streams:
         copies = 1 if stream.cast is Cast.MULTICAST else len(stream.receivers)
-        mtu = min(host.mtu for host in plan.hosts)
         copies *= len(packet_sizes(stream.size, mtu, stream.group.version))
         rate_per_s += round(2 * len(stream.senders) * copies * max(stream.rate_per_s, stream.burst - 1))
     return rate_per_s
