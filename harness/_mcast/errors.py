@@ -40,6 +40,11 @@ class HarnessError(Exception):
 
     exit_code = ExitCode.INTERNAL
 
+    @property
+    def first_message(self) -> str:
+        """The message. For an invalid file, it is the first problem without its location."""
+        return str(self)
+
     @classmethod
     def restored(cls, arguments: tuple[object, ...], attributes: dict[str, Any]) -> Self:
         """Recreate a pickled exception without calling its constructor."""
@@ -72,6 +77,16 @@ class ScenarioError(HarnessError):
     def __init__(self, problems: tuple[Problem, ...]) -> None:
         self.problems = tuple(sorted(set(problems)))
         super().__init__("\n".join(str(problem) for problem in self.problems))
+
+    @staticmethod
+    def for_file(file: Path, message: str, line: int = 1) -> ScenarioError:
+        """Return an error with one problem, which concerns a whole file or one of its lines."""
+        return ScenarioError((Problem(file=file, line=line, column=1, message=message),))
+
+    @property
+    def first_message(self) -> str:
+        """The first problem, without its location."""
+        return self.problems[0].message
 
 
 class ArgumentError(HarnessError, ValueError):

@@ -7,6 +7,7 @@ source, such as a file name.
 
 from __future__ import annotations
 
+import os
 import re
 import shutil
 import sys
@@ -42,6 +43,11 @@ _UNBREAKABLE = re.compile(r"""`[^`]*`|"[^"]*"|\bmcast [a-z][^,;()]*|(?<!\S)--[a-
 """Matches text that the user may paste: a quotation, an mcast command, or an option with its value."""
 _KEPT_SPACE = "\0"
 _IS_RAW: ContextVar[bool] = ContextVar("is_raw", default=False)
+
+
+def uses_colour() -> bool:
+    """Return whether standard output is a terminal, and the user has not set ``NO_COLOR``."""
+    return sys.stdout.isatty() and not os.environ.get("NO_COLOR")
 
 
 def terminal_width(*, err: bool = False) -> int | None:

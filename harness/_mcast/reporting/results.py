@@ -16,7 +16,7 @@ from typing import Any
 from ..analysis.observations.program_log import format_output
 from ..assumptions import Assumption
 from ..engine.runner.folder import RECORDS, TEST_RESULT
-from ..errors import Problem, ScenarioError
+from ..errors import ScenarioError
 from ..files import write_atomically
 from .text.assumptions import from_data
 
@@ -120,7 +120,6 @@ def load_test_result(folder: Path) -> Result | None:
         if result.state not in STATES_BY_SEVERITY:
             raise ValueError(f"unknown state {result.state!r}")
     except (OSError, ValueError, LookupError, TypeError) as error:
-        problem = Problem(file=file, line=1, column=1, message=f"not a valid test result: {error}")
-        raise ScenarioError((problem,)) from error
+        raise ScenarioError.for_file(file, f"not a valid test result: {error}") from error
     has_lab = (folder / RECORDS).exists()
     return replace(result, whole=shlex.join(("mcast", "report", str(folder))) if has_lab else "")

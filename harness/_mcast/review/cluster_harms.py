@@ -10,7 +10,6 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.availability import Availability, clipped, gaps, merged
 from _mcast.analysis.verdicts.cluster_periods import periods_of_state
 from _mcast.analysis.verdicts.fencing import assess_cluster
-from _mcast.analysis.verdicts.model import FencingState
 from _mcast.analysis.verdicts.redundancy import down_links, has_link_records, without_device_vote
 from _mcast.plan.symptoms import states_cluster_harm
 from _mcast.plan.types.model import ExpectCluster, Plan
@@ -42,7 +41,7 @@ def find_cluster_harms(plan: Plan, observed: History) -> Iterator[Harm]:
                 continue
             is_stated = False
             for check in cluster_checks(plan, cluster):
-                running = [node for node in cluster.hosts if log.is_running(node, check.last_s)]
+                running = log.running(cluster.hosts, check.last_s)
                 is_stated = is_stated or states_harm(check, harm, running)
             if not is_stated:
                 harmed.add(harm.node)
@@ -89,9 +88,9 @@ def _find_harms(observed: History, cluster: PlanCorosync) -> Iterator[Harm]:
 
     if cluster.fencing is not None:
         for outcome in assess_cluster(observed, cluster).nodes:
-            if outcome.state not in {FencingState.SAFE, FencingState.UNDECIDED}:
+            if outcome.is_endangered:
                 yield harm(HarmKind.FENCING, outcome.node, Onset(since_s=outcome.from_s or 0.0))
-    running = [node for node in cluster.hosts if log.is_running(node, last_s)]
+    running = log.running(cluster.hosts, last_s)
     if not running:
         stopped_s = max(stop.from_s for node in cluster.hosts for stop in log.stops[node])
         yield from (harm(HarmKind.STOPPED, node, Onset(since_s=stopped_s)) for node in cluster.hosts)

@@ -291,7 +291,7 @@ def _find_unstated_split_brain(history: History, cluster: PlanCorosync) -> tuple
 
     splits = []
     for check in checks:
-        running = [node for node in cluster.hosts if log.is_running(node, check.last_s)]
+        running = log.running(cluster.hosts, check.last_s)
         if states_split(check, running):
             splits.append(check)
     stated = [rings_at(check.last_s) for check in splits]

@@ -59,8 +59,7 @@ def with_stored_review(outcome: Outcome, folder: Path) -> Outcome:
             outages=tuple(map(str, data.get("outages", ()))),
         )
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
-        problem = Problem(file=file, line=1, column=1, message=f"not a valid review: {error}")
-        raise ScenarioError((problem,)) from error
+        raise ScenarioError.for_file(file, f"not a valid review: {error}") from error
     return apply_review(replace(outcome, review=review))
 
 

@@ -159,7 +159,7 @@ class _Trial:
 
     def _unplanned(self, error: HarnessError) -> Control:
         is_inapplicable = isinstance(error, InapplicableControlError)
-        return self._unevaluated(_describe_error(error), is_inapplicable=is_inapplicable)
+        return self._unevaluated(error.first_message, is_inapplicable=is_inapplicable)
 
     def _compare(self, run: _Run) -> Control:
         """Run the fault without the change and, unless the fix is that run, with the change."""
@@ -252,13 +252,9 @@ def _is_exact(predicted: Outcome) -> bool:
 
 def _describe_missing_result(run: Outcome) -> str:
     if run.error is not None:
-        return _describe_error(run.error)
+        return run.error.first_message
     details = (item.machine or item.got for item in run.verdicts if item.status is not Status.PASSED)
     return next(details, "the run was interrupted")
-
-
-def _describe_error(error: HarnessError) -> str:
-    return error.problems[0].message if isinstance(error, ScenarioError) else str(error)
 
 
 def _first_loss(prediction: Prediction) -> Violation | None:

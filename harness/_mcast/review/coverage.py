@@ -11,7 +11,6 @@ from _mcast.analysis.observations.history import GUARD_REAL_S, History
 from _mcast.analysis.verdicts import phrases
 from _mcast.analysis.verdicts.delivery import describe_duplicates
 from _mcast.analysis.verdicts.host_load import end_time_s
-from _mcast.analysis.verdicts.model import FencingState
 from _mcast.analysis.verdicts.pairs import Pair, select
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import Problem
@@ -79,7 +78,7 @@ def horizon_s(plan: Plan) -> float:
 
 def last_fault(plan: Plan, until_s: float, hosts: Collection[str]) -> Action | None:
     """Return the last action up to ``until_s`` that can interrupt the traffic of ``hosts``, or None."""
-    owners = {host.name: host.node or host.name for host in plan.nodes}
+    owners = {host.name: host.owner for host in plan.nodes}
     parties = {owners.get(host) for host in hosts}
     outages = find_outages(plan.actions)
     for action in reversed(plan.actions):
@@ -153,8 +152,7 @@ def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterato
         assert isinstance(cluster, PlanCorosync)
         expected = _expected_fencing(history.plan, cluster.number)
         assessment = assess_cluster(history, cluster)
-        spared = (FencingState.SAFE, FencingState.UNDECIDED)
-        fenced = [item for item in assessment.nodes if item.state not in spared and item.node not in expected]
+        fenced = [item for item in assessment.nodes if item.is_endangered and item.node not in expected]
         if not fenced:
             continue
         nodes = [item.node for item in fenced]

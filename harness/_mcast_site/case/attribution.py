@@ -127,7 +127,7 @@ def _is_bridge(place: Place, plan: Plan) -> bool:
 
 def is_host_bridge(chassis: str, plan: Plan) -> bool:
     """Return whether a device is the bridge of a node, which the importer names ``HOST-BRIDGE``."""
-    is_named = any(chassis.startswith(f"{host.node or host.name}-") for host in plan.hosts)
+    is_named = any(chassis.startswith(f"{host.owner}-") for host in plan.hosts)
     return is_named and _is_bridge(("network", "bridges", chassis), plan)
 
 
@@ -170,9 +170,7 @@ def _separated_hosts(plan: Plan) -> list[FaultSite]:
     network, cluster = NetworkState(History((), plan)), cluster_of(plan)
     for names in map(cluster.endpoints, cluster.knet.links) if cluster else (network.hosts,):
         hosts = [network.hosts[name] for name in names]
-        vlans = {
-            host.node or host.name: plan.switch(access_port(network, host.name).device).vlan for host in hosts
-        }
+        vlans = {host.owner: plan.switch(access_port(network, host.name).device).vlan for host in hosts}
         is_divided = not network.domain(hosts[0].switch).issuperset(host.switch for host in hosts)
         if is_divided and len(set(vlans.values()) - {None}) > 1:
             return [FaultSite(host=node, vlan=str(vlan)) for node, vlan in vlans.items() if vlan]
@@ -222,7 +220,7 @@ def blocked_node(site: FaultSite, plan: Plan) -> str:
         for host in plan.hosts if is_here and fault.kind is DisconnectionKind.VLAN_NOT_ALLOWED else ():
             is_behind = host.switch == fault.domain and is_host_bridge(plan.switch(host.switch).chassis, plan)
             if host.name == fault.peer or is_behind:
-                return host.node or host.name
+                return host.owner
     return ""
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from _mcast.net.wire.membership import Address
 from _mcast.secrets import HIDDEN
 from ..changes.needs.card_names import with_card_names
+from ..changes.needs.end_state.subnets import configured_nodes
 from ..changes.needs.state import SiteState, link_addresses
 from ..changes.planned.files import PlannedFiles, device_path
 from ..changes.planned.firewalls import is_firewall_file
@@ -41,7 +42,7 @@ class HostCorrection:
 
 def host_corrections(state: SiteState) -> list[HostCorrection]:
     """Return the corrections for the interfaces that corosync and Ceph use. A difference may be harmless."""
-    hosts = [state.hosts[node] for node in state.running if state.hosts[node].configuration]
+    hosts = configured_nodes(state)
     links: dict[int, dict[Host, Address]] = {}
     for host in hosts:
         for number, address in link_addresses(state.config, host.name).items():

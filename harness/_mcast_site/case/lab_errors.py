@@ -1,7 +1,7 @@
 """Describe the error that has ended a replay or a replica, for the report of a case."""
 
 from _mcast.engine.runner.backends import without_backend_option
-from _mcast.errors import HarnessError, ScenarioError
+from _mcast.errors import HarnessError
 from _mcast.secrets import redact
 from _mcast.terminal import replace_unprintable
 
@@ -9,7 +9,6 @@ from _mcast.terminal import replace_unprintable
 def describe_error(error: HarnessError) -> str:
     """Join the first two lines of an error, so that they can be part of a sentence."""
     # The scenario is generated, so the location of its problem would not help the user.
-    message = error.problems[0].message if isinstance(error, ScenarioError) else str(error)
-    lines = without_backend_option(message).splitlines()
+    lines = without_backend_option(error.first_message).splitlines()
     text = "; ".join(line.strip() for line in lines[:2])
     return replace_unprintable(redact(text.removesuffix(".")))

@@ -1,8 +1,9 @@
 """The form in which each source proposes a fix, and the one fix that a case chooses from the proposals."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from _mcast.assumptions import Assumption
 from _mcast.text import all_nodes, join_names, split_at_nodes
 from ..diagnosis.cause_types import Cause, FaultSite
 from ..diagnosis.topics.simulation import ModelFinding
@@ -80,3 +81,9 @@ def group_by_nodes(clauses: Iterable[str], cluster: Collection[str]) -> list[str
             parts = (clause.replace(join_names(sorted(cluster)), describe_nodes(cluster, cluster)),)
         groups.setdefault(parts, {}).update(dict.fromkeys(named))
     return [describe_nodes(nodes, cluster).join(parts) for parts, nodes in groups.items()]
+
+
+def describe_omissions(omissions: Sequence[Assumption]) -> str:
+    """Name the first omission that leaves a fix unverified, and count the others."""
+    more = f", and {len(omissions) - 1} more among the assumptions" if len(omissions) > 1 else ""
+    return f"{omissions[0].location} ({omissions[0].reason}){more}"

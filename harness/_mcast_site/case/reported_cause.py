@@ -61,10 +61,10 @@ def blocking_guess(simulation: Simulation, reading: Reading, site: Site) -> Bloc
         guesses += (entry for entry in plan.assumptions if entry.code in _PLACEMENTS)
     if not guesses:
         return None
-    nodes = {host.node or host.name: None for host in plan.hosts}
+    nodes = {host.owner: None for host in plan.hosts}
     for host in plan.hosts:
         if uplink_at(site.hosts, str(host.address)):
-            nodes.pop(host.node or host.name, None)
+            nodes.pop(host.owner, None)
     first, *others = dict.fromkeys(guesses)
     subject = f"{len(others) + 1} guesses, such as this one" if others else "a guess"
     result = "reproduces" if is_reproduced else "does not reproduce"

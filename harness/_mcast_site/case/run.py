@@ -6,7 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from _mcast.assumptions import AssumptionCode
-from _mcast.errors import ExitCode, HarnessError, ScenarioError
+from _mcast.errors import ExitCode, HarnessError
 from _mcast.reporting.diagram.model import GUESSED_PROFILE
 from _mcast.scenario.cluster_config.corosync_rejections import RejectedConfigError
 from _mcast.secrets import redact
@@ -343,8 +343,7 @@ def _simulate(
         valid = import_site(site) if site.devices else None
         return _simulate_import(site, valid, reading, observed, TimedBatch(within_s, on_progress))
     except HarnessError as error:
-        problem = error.problems[0].message if isinstance(error, ScenarioError) else str(error)
-        problem = replace_unprintable(redact(problem.splitlines()[0].removesuffix(".")))
+        problem = replace_unprintable(redact(error.first_message.splitlines()[0].removesuffix(".")))
         reason = f"the model cannot use these configurations ({problem})"
         doubt = AssumptionCode.NOT_SIMULATED.assumption(file=MODEL, reason=problem)
         is_healthy = bool(observed.healthy_now and site.inputs.snapshots and not reading.faults)

@@ -3,7 +3,7 @@
 from functools import cache
 from pathlib import Path
 
-from _mcast.errors import Problem, ScenarioError
+from _mcast.errors import ScenarioError
 from _mcast.scenario.profiles import is_file, renamed
 from _mcast.scenario.profiles.kernels import RENAMED_PROFILES
 from _mcast.scenario.source import read
@@ -47,7 +47,7 @@ def required_ways(name: str, kind: ChangeKind) -> tuple[Procedure, ...]:
     ways = platform(name).ways(kind)
     if not ways:
         message = f'the required change "{kind}" is missing under "changes"'
-        raise ScenarioError((Problem(file=FOLDER / f"{name}.yaml", line=1, column=1, message=message),))
+        raise ScenarioError.for_file(FOLDER / f"{name}.yaml", message)
     return ways
 
 

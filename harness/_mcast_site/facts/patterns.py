@@ -42,6 +42,8 @@ MIN_OUTAGE_REPLIES = 3
 
 In such an outage, multicast either stopped or started late.
 """
+QUERY_INTERVAL_S = 125.0
+"""The default query interval (RFC 9776 section 8.2)."""
 MEMBERSHIP_S = 260.0
 """The membership timeout of most switches (RFC 9776 section 8.4: 2 x 125 s + 10 s)."""
 EXPIRY_RANGE_S = (240.0, 330.0)

@@ -125,6 +125,14 @@ class HostRoute:
     source: str = field(default="", compare=False)
     """The preferred source address."""
 
+    @property
+    def arguments(self) -> list[str]:
+        """The arguments of ``ip route`` that specify the destination and the next hop."""
+        gateway = ["via", str(self.gateway)] if self.gateway else []
+        metric = ["metric", str(self.metric)] if self.metric else []
+        onlink = ["onlink"] if self.is_onlink else []
+        return [str(self.destination), *gateway, "dev", self.interface, *metric, *onlink]
+
 
 _I_co = TypeVar("_I_co", bound=HostInterface, covariant=True)
 

@@ -9,9 +9,7 @@ from _mcast.config.link_rules import Segment
 from .devices import Device, Port, RoutedInterface
 from .port_vlans import DEFAULT_VLAN
 from .switchports import switchports
-from .vlan_ranges import MAX_VLAN_ID, vlans
-
-_ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
+from .vlan_ranges import ALL_VLANS, vlans
 
 
 class PortIndex:
@@ -116,4 +114,4 @@ def vlan_set(text: str) -> frozenset[int]:
     A list that cannot be parsed is treated as ``all``.
     """
     numbers = () if text == "none" else vlans(text)
-    return _ALL_VLANS if numbers is None else frozenset(numbers)
+    return ALL_VLANS if numbers is None else frozenset(numbers)

@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterable
 
 MAX_VLAN_ID = 4094
+ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
 _LIST = re.compile(r"\d{1,4}(?: ?(?:-|to) ?\d{1,4})?(?:[ ,]+\d{1,4}(?: ?(?:-|to) ?\d{1,4})?)*")
 
 
@@ -23,14 +24,20 @@ def vlans(text: str) -> tuple[int, ...] | None:
     return tuple(sorted(found))
 
 
+def merge_ranges(ranges: Iterable[tuple[int, int]]) -> tuple[tuple[int, int], ...]:
+    """Sort inclusive ranges of integers, and join those that overlap or adjoin."""
+    merged: list[tuple[int, int]] = []
+    for first, last in sorted(ranges):
+        if merged and first <= merged[-1][1] + 1:
+            merged[-1] = (merged[-1][0], max(last, merged[-1][1]))
+        else:
+            merged.append((first, last))
+    return tuple(merged)
+
+
 def format_ranges(numbers: Iterable[int]) -> str:
     """Format numbers as a list of ranges, such as ``1-4,7``."""
-    parts: list[tuple[int, int]] = []
-    for number in sorted(set(numbers)):
-        if parts and parts[-1][1] == number - 1:
-            parts[-1] = (parts[-1][0], number)
-        else:
-            parts.append((number, number))
+    parts = merge_ranges((number, number) for number in numbers)
     return ",".join(str(first) if first == last else f"{first}-{last}" for first, last in parts)
 
 

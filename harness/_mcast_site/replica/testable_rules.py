@@ -10,13 +10,7 @@ drop of every packet that the rule may match.
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from _mcast.net.protocols.firewall.conditions import (
-    Field,
-    MatchKind,
-    RangeCondition,
-    UnknownMatch,
-    simple_conditions,
-)
+from _mcast.net.protocols.firewall.conditions import Field, MatchKind, UnknownMatch, simple_conditions
 from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP
 from _mcast.net.protocols.firewall.rules import FirewallRule, RuleAction, UnmodelledEffect
 from ..model.firewall import RuleLine, tested_ranges
@@ -261,13 +255,8 @@ def _is_repeatable(rule: FirewallRule) -> bool:
 
 def _tests_ephemeral_port(rule: FirewallRule) -> bool:
     """Return whether a rule compares the source port with a range that includes ephemeral ports."""
-    for condition in simple_conditions(rule.conditions):
-        is_source_port = condition.field in {Field.SOURCE_PORT, Field.SOURCE_PORT_BYTES}
-        if not is_source_port or not isinstance(condition, RangeCondition):
-            continue
-        if any(last >= _FIRST_EPHEMERAL_PORT for _, last in condition.ranges):
-            return True
-    return False
+    ranges = tested_ranges(rule, Field.SOURCE_PORT, Field.SOURCE_PORT_BYTES)
+    return any(last >= _FIRST_EPHEMERAL_PORT for _, last in ranges)
 
 
 def _size_limits(rule: FirewallRule) -> Iterator[int]:
@@ -288,12 +277,9 @@ def _is_constant(match: UnknownMatch) -> bool:
 
 def _tests_membership(rule: FirewallRule) -> bool:
     """Return whether a rule selects IGMP or MLD, on which neighbour discovery can depend too."""
-    for condition in simple_conditions(rule.conditions):
-        if not isinstance(condition, RangeCondition):
-            continue
-        membership_values = _MEMBERSHIP_VALUES.get(condition.field, ())
+    for field, values in _MEMBERSHIP_VALUES.items():
         # Only a range that starts or ends at such a value names it. A wide range merely includes it.
-        if any(first in membership_values or last in membership_values for first, last in condition.ranges):
+        if any(first in values or last in values for first, last in tested_ranges(rule, field)):
             return True
     return False
 

@@ -81,6 +81,10 @@ class ClusterLog:
         """Return whether a node is powered on at ``at_s``, and no step has stopped its corosync."""
         return is_running(self.stops, node, at_s)
 
+    def running(self, nodes: Iterable[str], at_s: float) -> list[str]:
+        """Return those of some nodes for which ``is_running`` is true."""
+        return [node for node in nodes if self.is_running(node, at_s)]
+
     def is_on(self, node: str, at_s: float) -> bool:
         """Return whether a node is powered on at ``at_s``."""
         return is_running(self._outages, node, at_s)

@@ -16,7 +16,7 @@ from typing import Annotated, Any, NotRequired, Self, TypedDict, cast, get_type_
 
 lazy from pydantic import TypeAdapter, ValidationError
 
-from _mcast.errors import Problem, ScenarioError, write_error
+from _mcast.errors import ScenarioError, write_error
 from _mcast.net.protocols.causes import TableChangeCause
 from .boots import BootError, BootFinished, JournalLine
 from .causes import parse_cause
@@ -238,7 +238,7 @@ def read(path: Path) -> tuple[Record, ...]:
     try:
         *lines, tail = file.read_bytes().split(b"\n")
     except OSError as error:
-        raise _damaged(file, 1, f"cannot read the file: {error.strerror}") from error
+        raise ScenarioError.for_file(file, f"cannot read the file: {error.strerror}") from error
     records = [_record(file, number, line) for number, line in enumerate(lines, start=1)]
     if _is_whole(tail):
         records.append(_record(file, len(lines) + 1, tail))
@@ -313,17 +313,19 @@ def _record(file: Path, number: int, line: bytes) -> Record:
     try:
         data = _DECODE(line.decode("utf-8"))
     except ValueError as error:
-        raise _damaged(file, number, f"invalid record: {error}") from error
+        raise ScenarioError.for_file(file, f"invalid record: {error}", line=number) from error
     if type(data) is not dict or type(kind := data.pop("t", None)) is not str:
-        raise _damaged(file, number, 'invalid record: expected a JSON object with a "t" field')
+        message = 'invalid record: expected a JSON object with a "t" field'
+        raise ScenarioError.for_file(file, message, line=number)
     if kind not in KINDS:
-        raise _damaged(file, number, f"unknown record type {kind!r}; valid types: {', '.join(KINDS)}")
+        message = f"unknown record type {kind!r}; valid types: {', '.join(KINDS)}"
+        raise ScenarioError.for_file(file, message, line=number)
     adapter = _adapter(kind)
     try:
         values = adapter.validate_python(data)
     except ValueError as error:  # the base class of ValidationError, which needs no import of pydantic
         message = _format_error(kind, data, error)  # type: ignore[arg-type]
-        raise _damaged(file, number, message) from error
+        raise ScenarioError.for_file(file, message, line=number) from error
     return KINDS[kind](**values)
 
 
@@ -342,7 +344,3 @@ def _format_error(kind: str, data: dict[str, Any], error: ValidationError) -> st
             return f"invalid field {name!r} in a record of type {kind!r}: {reason}"
         missing.append(name)
     return f"a record of type {kind!r} is missing required fields: {', '.join(missing)}"
-
-
-def _damaged(file: Path, line: int, message: str) -> ScenarioError:
-    return ScenarioError((Problem(file=file, line=line, column=1, message=message),))

@@ -15,7 +15,7 @@ from ..observations.history import History
 from .availability import SETTLING_S, Availability, Pause, Period, clipped, gaps, merged
 from .model import FencingState, NodeFencing
 from .phrases import format_length, format_rounded_time
-from .proxmox import ProxmoxNode
+from .proxmox import ProxmoxNode, baseline_outcome
 from .resets import observed_fencing
 
 _RACE_S = 5.0
@@ -154,12 +154,7 @@ class _Watchdog:
             for series in merged(outages, policy.retry_s):
                 if observed.overlaps(series, *self.window):
                     yield self._outcome(node, clipped(outages, *series))
-        if is_armed or not observed.running[node]:
-            text = f"{node} has no outage; {policy.describe_expiry()}"
-            yield NodeFencing(node=node, state=FencingState.SAFE, margin_s=policy.safe_s, text=text)
-        else:
-            text = f"{node} never works with quorum, so the run does not show whether its watchdog is active"
-            yield NodeFencing(node=node, state=FencingState.UNDECIDED, text=text)
+        yield baseline_outcome(observed, policy, node, is_armed=is_armed)
 
     def frozen(self, node: str) -> Iterator[NodeFencing]:
         """Yield the outcome of each ``pause`` step, which also freezes the process that feeds the device."""

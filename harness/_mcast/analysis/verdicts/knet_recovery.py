@@ -52,7 +52,7 @@ def _undoes(fault: Action, repair: Action) -> bool:
 def _has_unreachable_peer(history: History, cluster: PlanCorosync, at_s: float) -> bool:
     """Return whether a running node has no kronosnet link to a running peer."""
     log = history.tools.knet
-    running = [node for node in cluster.hosts if history.clusters.is_running(node, at_s)]
+    running = history.clusters.running(cluster.hosts, at_s)
     for node, peer in permutations(running, 2):
         if not any(log.is_up(cluster.number, node, peer, link.number, at_s) for link in cluster.knet.links):
             return log.has_links(cluster.number)

@@ -92,6 +92,11 @@ class NodeFencing:
     margin_s: float | None = None
     reset_s: tuple[float, float] | None = None
 
+    @property
+    def is_endangered(self) -> bool:
+        """Whether the run shows that the node is fenced, or can be."""
+        return self.state not in {FencingState.SAFE, FencingState.UNDECIDED}
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Verdict:

@@ -212,7 +212,7 @@ def _device_vote(
         expected="" if is_expected is None else wanted,
         rests_on_absence=is_expected is False,
     )
-    running = (node for node in cluster.hosts if history.clusters.is_running(node, at_s))
+    running = history.clusters.running(cluster.hosts, at_s)
     if nodes := without_device_vote(history, cluster, at_s):
         current = history.clusters.as_configured(cluster, at_s)
         got = f"the quorum device gives no vote to {phrases.listed(nodes)}"
@@ -308,7 +308,7 @@ def _cause(history: History, cluster: PlanCorosync, node: str, at_s: float) -> V
     if stream is None:
         return None
     number = first_due(stream, at_s)
-    hosts = [host for host in cluster.hosts if history.clusters.is_running(host, stream.sent_at(number))]
+    hosts = history.clusters.running(cluster.hosts, stream.sent_at(number))
     pairs = sorted(combinations(hosts, 2), key=lambda pair: node not in pair)
     for sender, receiver in pairs[:_MAX_PAIRS]:
         pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=1)

@@ -25,6 +25,17 @@ _RECOVERY_S = ha_manager.ROUND_S + ha_manager.RETRY_S + ha_manager.REJOIN_S + ha
 """An upper bound on the time around an outage in which a manager does not renew its lock."""
 
 
+def baseline_outcome(
+    observed: Availability, policy: FencingPolicy, node: str, *, is_armed: bool
+) -> NodeFencing:
+    """Return the outcome of a node's watchdog apart from its outages. It also applies to SBD."""
+    if is_armed or not observed.running[node]:
+        text = f"{node} has no outage; {policy.describe_expiry()}"
+        return NodeFencing(node=node, state=FencingState.SAFE, margin_s=policy.safe_s, text=text)
+    text = f"{node} never works with quorum, so the run does not show whether its watchdog is active"
+    return NodeFencing(node=node, state=FencingState.UNDECIDED, text=text)
+
+
 class _Replay:
     """Runs a manager on the records of a node. After the end of the run, every write succeeds.
 
@@ -116,12 +127,8 @@ class ProxmoxNode:
         if self._is_idle:
             text = f"{node} runs no HA services, so its watchdog is not active"
             yield NodeFencing(node=node, state=FencingState.SAFE, text=text)
-        elif is_armed or not observed.running[node]:
-            text = f"{node} has no outage; {policy.describe_expiry()}"
-            yield NodeFencing(node=node, state=FencingState.SAFE, margin_s=policy.safe_s, text=text)
         else:
-            text = f"{node} never works with quorum, so the run does not show whether its watchdog is active"
-            yield NodeFencing(node=node, state=FencingState.UNDECIDED, text=text)
+            yield baseline_outcome(observed, policy, node, is_armed=is_armed)
 
     def _assess(self, outages: list[Period], off_s: float) -> Iterator[tuple[Period, NodeFencing]]:
         """Assess outages that are so close together that each can affect the renewals in the next."""

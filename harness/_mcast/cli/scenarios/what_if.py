@@ -1,7 +1,6 @@
 """``mcast what-if``: predict every combination of settings and tabulate the outcomes."""
 
 import json
-import os
 import sys
 
 import click
@@ -13,6 +12,7 @@ from _mcast.terminal import fit_terminal, terminal_width
 from _mcast.testing.what_if import table
 from _mcast.testing.what_if.answer import Row, answers
 from _mcast.testing.what_if.question import OPTION, Question, Setting, read_axes
+from ...terminal import uses_colour
 from ..shared import common
 from ..shared.prediction_options import PredictionOptions, prediction_options
 from ..shared.progress import ProgressLine
@@ -151,7 +151,7 @@ def _print(found: list[table.ResultTable], form: str, *, all_assumptions: bool) 
         case "json":
             click.echo(json.dumps(table.as_data(found), indent=2))
         case _:
-            colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
+            colour = uses_colour()
             shown = [
                 table.text(answered, colour=colour, all_assumptions=all_assumptions, width=terminal_width())
                 for answered in found

@@ -1,8 +1,6 @@
 """Print run results on stdout, as text or as one JSON document, and compute the overall exit code."""
 
 import json
-import os
-import sys
 import time
 from collections import Counter
 from collections.abc import Iterable
@@ -17,6 +15,7 @@ from _mcast.reporting.text import outcomes
 from _mcast.reporting.text.assumptions import overview
 from _mcast.scenario.source.duration import format_elapsed
 from _mcast.terminal import terminal_width, wrap_lines
+from ...terminal import uses_colour
 lazy from .lab_options import usage_hints
 
 _MOST_SEVERE_FIRST = (
@@ -64,7 +63,7 @@ class Results:
         self._compare = compare
         self._wants_json = wants_json
         self.quiet = quiet
-        self._colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
+        self._colour = uses_colour()
         self._outcomes: list[Outcome] = []
         self._held: dict[str, ExitCode] = {}
         """The results that were printed for held labs, before their review."""

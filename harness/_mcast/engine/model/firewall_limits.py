@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache
 
-from _mcast.errors import Problem, ScenarioError
+from _mcast.errors import ScenarioError
 from _mcast.net.protocols.firewall.host import HostFirewall, problems
 from _mcast.net.protocols.firewall.loading import load_ruleset
 from _mcast.net.protocols.firewall.packet import INTERFACE, LOOPBACK, Direction, OwnAddress, Packet
@@ -53,4 +53,4 @@ class InterfaceFirewall:
                 f"{self._host.name}: the model cannot evaluate more than {MAX_RULES} firewall rules for one "
                 "packet; run the scenario in a lab with --backend netns"
             )
-            raise ScenarioError((Problem(file=self._file, line=1, column=1, message=message),)) from None
+            raise ScenarioError.for_file(self._file, message) from None

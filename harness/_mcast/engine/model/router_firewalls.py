@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from _mcast.errors import Problem, ScenarioError
+from _mcast.errors import ScenarioError
 from _mcast.net.protocols.firewall.frames import udp_packet
 from _mcast.net.protocols.firewall.packet import Direction, Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
@@ -71,4 +71,4 @@ class ForwardFilter:
             return self._firewall.evaluate(packet, egress, direction).passes
         except UnsupportedRuleError as error:
             message = f"{self._router}: the model {error}; run the scenario in a lab with --backend virtual"
-            raise ScenarioError((Problem(file=self._file, line=1, column=1, message=message),)) from None
+            raise ScenarioError.for_file(self._file, message) from None

@@ -15,7 +15,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from _mcast.errors import FOLDER_OPTION, Problem, ScenarioError, WriteError, write_error
+from _mcast.errors import FOLDER_OPTION, ScenarioError, WriteError, write_error
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.file_names import RUN_COPY
 from ..locks import try_lock
@@ -110,7 +110,7 @@ def check_folder(path: Path) -> None:
     for name in (PLAN, RECORDS):
         if not (path / name).exists():
             message = f"not a run folder: {name} is missing"
-            raise ScenarioError((Problem(file=path, line=1, column=1, message=message),))
+            raise ScenarioError.for_file(path, message)
 
 
 def is_locked(path: Path) -> bool:

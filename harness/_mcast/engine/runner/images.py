@@ -174,7 +174,7 @@ def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None
         banner = corosync_banner(prepared[image.name].root)
         if banner and (lacking := installed_program(tool).lacks(tool, banner)):
             message = f"{image.name}: {lacking}; use another image or the knet transport"
-            raise ScenarioError((Problem(file=plan.file, line=image.line, column=1, message=message),))
+            raise ScenarioError.for_file(plan.file, message, line=image.line)
 
 
 def _has_program(image: PreparedImage, command: str, search_path: str) -> bool:

@@ -15,7 +15,7 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 from typing import Any
 
-from _mcast.errors import Problem, ScenarioError
+from _mcast.errors import ScenarioError
 from _mcast.plan.serialize.keys import from_keys, to_keys
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.tools import PlanTool
@@ -78,10 +78,9 @@ def load(path: Path) -> Plan:
             data.pop(_ORIGIN, None)
         plan = _decode(data)
     except (OSError, ValueError, KeyError, TypeError) as error:
-        problem = Problem(file=path, line=1, column=1, message=f"not a valid plan file: {error}")
-        raise ScenarioError((problem,)) from error
+        raise ScenarioError.for_file(path, f"not a valid plan file: {error}") from error
     if not isinstance(plan, Plan):
-        raise ScenarioError((Problem(file=path, line=1, column=1, message="not a valid plan file"),))
+        raise ScenarioError.for_file(path, "not a valid plan file")
     return plan
 
 

@@ -411,10 +411,7 @@ def _route(route: PlanRoute, plan: Plan) -> str:
     joined = ", if a host has joined" if route.forwarding is Forwarding.MEMBERS else ""
     if route.reports_on:
         joined += f" and it is the querier (proxy, reports on {plan.host(route.reports_on).interface})"
-    return (
-        f"{ingress.node or ingress.name} forwards from {ingress.interface} to {out.interface}: "
-        f"{groups}{above}{joined}"
-    )
+    return f"{ingress.owner} forwards from {ingress.interface} to {out.interface}: {groups}{above}{joined}"
 
 
 def _emulated(host: HostConfig, speed: float) -> str:

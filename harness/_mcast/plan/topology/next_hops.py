@@ -26,7 +26,7 @@ class NextHops:
         hosts = tuple(hosts)
         for host in hosts:
             if host.forwards:
-                self._routers.setdefault(host.node or host.name, []).append(host)
+                self._routers.setdefault(host.owner, []).append(host)
         self._networks = find_networks((host.switch for host in hosts), links) if self._routers else {}
         self._paths: dict[str, dict[str, tuple[PlanHost, PlanHost]]] = {}
 

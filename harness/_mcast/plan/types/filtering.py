@@ -201,7 +201,7 @@ class PartitionFilter:
     """A partition on the link to one host, with the MAC and IP addresses of the senders that it cuts off."""
 
     partition: Partition
-    addresses: frozenset[Address | bytes | None]
+    addresses: frozenset[Address | bytes]
 
     def dropping_rule(self, packet: Packet, source_mac: bytes, *, later: bool = False) -> FilterRule | None:
         """Return the rule that drops a packet that one of the senders sent or forwarded, or None."""
@@ -215,12 +215,10 @@ def partition_filters(
 ) -> Iterator[PartitionFilter]:
     """Yield the filters that partitions apply to the frames on their way to a host's interface."""
     for partition in partitions:
-        addresses: set[Address | bytes | None] = set()
+        addresses: set[Address | bytes] = set()
         for sender in partition.senders_to(receiver.owner):
             for interface in plan.interfaces_of(sender):
-                addresses.update(
-                    (mac_bytes(interface.mac), interface.address, interface.address6, interface.link_local)
-                )
+                addresses.update((mac_bytes(interface.mac), *interface.ip_addresses))
         if addresses:
             yield PartitionFilter(partition=partition, addresses=frozenset(addresses))
 

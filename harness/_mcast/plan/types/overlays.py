@@ -50,7 +50,7 @@ def carriers(
     routers: dict[str, list[str]] = {}
     for host in hosts.values():
         if host.forwards:
-            routers.setdefault(host.node or host.name, []).append(host.switch)
+            routers.setdefault(host.owner, []).append(host.switch)
     for switches in routers.values():
         for switch in switches:
             joined[switch].extend(other for other in switches if other != switch)

@@ -16,7 +16,7 @@ from ..resolve.reachability import adjacency_lists, breadth_first_search
 from .actions import SPANNING_TREE_PREFIX, Action, ActionKind, PortBlock, notify_switches
 from .devices import BLOCKING_PORT, End, ImpairedEnd, PlanHost, PlanLink, PlanSwitch, Port
 
-_LINK_STATES = {ActionKind.LINK_UP: True, ActionKind.LINK_DOWN: False}
+LINK_STATES = {ActionKind.LINK_UP: True, ActionKind.LINK_DOWN: False}
 
 
 def has_port_delays(switches: Iterable[PlanSwitch]) -> bool:
@@ -171,9 +171,9 @@ class PortBlocker:
         """Return an action with the impairments that the ports' states require, or None if it is obsolete."""
         if action.kind is ActionKind.RECONFIGURE:
             return self._reconfigure(action)
-        if action.kind in _LINK_STATES:
+        if action.kind in LINK_STATES:
             for end in action.ends:
-                if _LINK_STATES[action.kind]:
+                if LINK_STATES[action.kind]:
                     self._up.add(end)
                 else:
                     self._up.discard(end)

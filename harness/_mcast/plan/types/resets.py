@@ -13,9 +13,8 @@ from _mcast.net.protocols.dialect import Dialect
 from .actions import INTERFACE_ACTIONS, Action, ActionKind
 from .devices import End
 from .model import Plan, PlanHost
-from .port_blocking import PortBlocker, has_port_delays
+from .port_blocking import LINK_STATES, PortBlocker, has_port_delays
 
-_LINK_STATES = {ActionKind.LINK_UP: True, ActionKind.LINK_DOWN: False}
 _QUERIER_STATES = {ActionKind.START_QUERIER: True, ActionKind.STOP_QUERIER: False}
 _STOPPING = frozenset({ActionKind.CRASH, ActionKind.SHUTDOWN})
 _NEEDS_POWER = frozenset(
@@ -95,7 +94,7 @@ class ResetTracker:
 
     def _adapt(self, action: Action) -> Action:
         kind, target = action.kind, action.target
-        if kind in _LINK_STATES:
+        if kind in LINK_STATES:
             return self._adapt_link(action)
         if target not in self._hosts:
             return action
@@ -159,7 +158,7 @@ class ResetTracker:
         unpowered: set[End] = set()
         for end in action.ends:
             if (host := self._ports.get(end)) is not None:
-                self._plugged[host.name] = _LINK_STATES[action.kind]
+                self._plugged[host.name] = LINK_STATES[action.kind]
                 if host.name in self._reset:
                     unpowered.update(host.cable)
         if not unpowered:

@@ -50,7 +50,7 @@ def check_ports(
 ) -> None:
     """Check that no other program on a host needs the UDP port of a socket that is not bound to a group."""
     _check_server_ports(streams, tools, errors)
-    limited = {host.name: host.node or host.name for host in hosts if host.most_memberships}
+    limited = {host.name: host.owner for host in hosts if host.most_memberships}
     if not limited:
         return
     shared = find_socket_sharing_streams(streams)

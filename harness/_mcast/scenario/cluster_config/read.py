@@ -6,7 +6,7 @@ from functools import lru_cache
 from pathlib import Path
 
 from _mcast.config.cluster import ClusterConfig
-from _mcast.errors import Problem, ScenarioError
+from _mcast.errors import ScenarioError
 from ..source.decoding import decode, normalise_pasted_text
 from . import cluster_conf, corosync_conf
 
@@ -27,13 +27,13 @@ def read(data: bytes | str, file: Path) -> ClusterConfig:
         message = (
             f"the file is larger than {MAX_BYTES:,} bytes, which is too large for a cluster configuration"
         )
-        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),))
+        raise ScenarioError.for_file(file, message)
     try:
         text = data if isinstance(data, str) else decode(data)
     except UnicodeDecodeError as error:
-        raise ScenarioError((Problem(file=file, line=1, column=1, message=_WRONG_ENCODING),)) from error
+        raise ScenarioError.for_file(file, _WRONG_ENCODING) from error
     if "\0" in text:
-        raise ScenarioError((Problem(file=file, line=1, column=1, message=_WRONG_ENCODING),))
+        raise ScenarioError.for_file(file, _WRONG_ENCODING)
     start = _XML.search(text)
     text, is_xml = normalise(text)
     if not is_xml:

@@ -55,7 +55,7 @@ class SiteComponents:
         self._site = site
         self._labels = site.network.labels()
         self._vlans = {switch.name: switch.vlan for switch in site.network.switches}
-        self._owners = {host.name: host.node or host.name for host in site.plan.hosts}
+        self._owners = {host.name: host.owner for host in site.plan.hosts}
         if isinstance(site, AuditedNetwork):
             self.nodes = tuple(self._owners[host] for host in site.cluster.hosts)
             self.qnetd = self._owners.get(site.cluster.qnetd_host, "")

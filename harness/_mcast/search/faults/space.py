@@ -126,7 +126,7 @@ class FaultSpace:
         )
         excluded = _expand(variant, faults.exclude, "exclude")
         targets = _expand(variant, faults.targets, "targets") if faults.targets else None
-        self._hosts = {host.node or host.name for host in plan.nodes}
+        self._hosts = {host.owner for host in plan.nodes}
         self.nodes = [
             node for node in inventory.nodes if node not in excluded and (targets is None or node in targets)
         ]

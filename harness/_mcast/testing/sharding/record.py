@@ -17,7 +17,7 @@ from typing import Any
 import multicast_harness
 from _mcast.engine.runner.folder import TESTS_FOLDER
 from _mcast.engine.runner.outcome import Outcome
-from _mcast.errors import ExitCode, Problem, ScenarioError, write_error
+from _mcast.errors import ExitCode, ScenarioError, write_error
 from _mcast.reporting.html.grid import result_of
 from _mcast.reporting.results import STATES_BY_SEVERITY, Result, result_from_data
 from _mcast.reporting.text import outcomes
@@ -264,7 +264,7 @@ def read(file: Path) -> Record:
             f"the shard record is damaged, is not in UTF-8, or was written by another version of mcast "
             f"({error!r}); run that shard again"
         )
-        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
+        raise ScenarioError.for_file(file, message) from error
 
 
 def _parse(file: Path, lines: list[str]) -> Record:

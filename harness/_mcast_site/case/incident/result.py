@@ -24,7 +24,7 @@ from ..presentation.content import (
     ReplayRemedy,
     ReplayStatus,
 )
-from ..proposals import ChosenFix
+from ..proposals import ChosenFix, describe_omissions
 from ..repair import command_steps
 from .experiment import ReplayExperiment
 from .omissions import find_omissions
@@ -243,10 +243,9 @@ def _doubts(trial: RemedyTrial, fault: ReplayRun, omissions: Sequence[Assumption
     elif not has_corosync():
         yield _BUILT_IN
     if omissions:
-        more = f", and {len(omissions) - 1} more among the assumptions" if len(omissions) > 1 else ""
         yield replace_unprintable(
             "the fix is not verified, because input that the replay omits may affect it: "
-            f"{omissions[0].location} ({omissions[0].reason}){more}"
+            f"{describe_omissions(omissions)}"
         )
 
 

@@ -8,6 +8,7 @@ from _mcast_site.diagnosis.incidents.types import Incident
 from _mcast_site.facts.event_kinds import FENCING_EVENTS, EventKind
 from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
 from _mcast_site.health.symptom import Symptom
+from ...diagnosis.incidents.current_state import has_departures
 
 
 def past_incident(facts: FactIndex, observed: Symptom) -> Incident | None:
@@ -43,5 +44,4 @@ def is_caused_by_transfer(triggers: Sequence[Trigger]) -> bool:
 def _harm(incident: Incident) -> tuple[bool, bool, bool]:
     """Return whether a node was fenced, a member was lost, and a link was lost."""
     is_fenced = any(event.kind in FENCING_EVENTS for event in incident.events)
-    has_left = any(event.left and not event.planned for event in incident.events)
-    return is_fenced, has_left, bool(incident.outages)
+    return is_fenced, has_departures(incident), bool(incident.outages)

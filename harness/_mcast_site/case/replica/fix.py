@@ -22,6 +22,7 @@ from _mcast_site.replica.side_effects import unchecked_traffic
 from _mcast_site.search.fix.search import apply_changes
 from _mcast_site.search.fix.side_effects import added_querier_warning
 from ..presentation.content import CaseFix, FixStep
+from ..proposals import describe_omissions
 from ..repair import command_steps
 from .causes import NO_VOTE_KEY
 from .description import absent_nodes, needs_further_fault
@@ -145,10 +146,9 @@ def _notes(investigation: Investigation) -> Iterator[str]:
     """Yield the limits of the fix's test, and the further risks that the experiments have shown."""
     name = investigation.replica.application.name
     if omissions := investigation.omissions:
-        more = f", and {len(omissions) - 1} more among the assumptions" if len(omissions) > 1 else ""
         yield (
             f"the fix is not verified, because state that the replica lacks may also affect {name}: "
-            f"{omissions[0].location} ({omissions[0].reason}){more}"
+            f"{describe_omissions(omissions)}"
         )
     unchecked = list(unchecked_traffic(investigation.replica.hosts, investigation.replica.application))
     if unchecked:

@@ -52,7 +52,7 @@ def measure_cluster(prediction: Prediction) -> ClusterResult:
     assert isinstance(cluster, PlanCorosync)
     log = history.clusters
     end_s = plan.duration_s - 1
-    running = [node for node in cluster.hosts if log.is_running(node, end_s)]
+    running = log.running(cluster.hosts, end_s)
 
     is_whole = True
     quorate = []

@@ -484,7 +484,7 @@ def _replaced_nodes(old: SiteState, new: SiteState) -> frozenset[str]:
     joining = new.running.keys() - old.running.keys()
     taken = set()
     for card, cable in new.cables.items():
-        if card.host in joining and cable.port and not cable.is_guess:
+        if card.host in joining and cable.is_known:
             taken.add((cable.switch, cable.port))
     replaced = set()
     for node in old.running.keys() - new.running.keys():
@@ -498,7 +498,7 @@ def _disables_link(old: SiteState, new: SiteState) -> bool:
     vacated = set()  # A card that moves to another port is meant to keep its link.
     for card, cable in old.cables.items():
         moved = new.cables.get(card, cable)
-        if moved.port and not moved.is_guess and (moved.switch, moved.port) != (cable.switch, cable.port):
+        if moved.is_known and (moved.switch, moved.port) != (cable.switch, cable.port):
             vacated.add((cable.switch, cable.port))
     for name, switch in old.switches.items():
         after = new.switches.get(name)

@@ -135,7 +135,4 @@ def _lost_routes(device: Device, before: HostFacts, after: HostFacts) -> Iterato
     for route in device.routes:
         has_changed = before.interfaces.get(route.interface) != after.interfaces.get(route.interface)
         if has_changed and route.destination.version == 4 and route.destination not in present:
-            gateway = f" via {route.gateway}" if route.gateway else ""
-            metric = f" metric {route.metric}" if route.metric else ""
-            onlink = " onlink" if route.is_onlink else ""
-            yield f"ip route replace {route.destination}{gateway} dev {route.interface}{metric}{onlink}"
+            yield f"ip route replace {' '.join(route.arguments)}"

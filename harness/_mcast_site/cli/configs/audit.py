@@ -1,7 +1,6 @@
 """``mcast audit``: simulate each single failure, and report those that stall, split or fence a cluster."""
 
 import json
-import os
 import re
 import shlex
 import sys
@@ -23,6 +22,7 @@ from _mcast.output import PAGE, OutputKind, check_output, check_output_folder, w
 from _mcast.scenario.file_names import SUFFIX, scenario_stem
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.variant_merging import BASE
+from _mcast.terminal import uses_colour
 from _mcast_site.api.auditing import audit
 from _mcast_site.api.site_options import parse_site_options
 from _mcast_site.search.audit import reproduction
@@ -133,8 +133,7 @@ def command(  # noqa: PLR0913  one parameter per option
     if wants_json or form == "json":
         click.echo(json.dumps(format_data(report), indent=2))
     else:
-        colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
-        click.echo(format_text(report, colour=colour, all_assumptions=show_all))
+        click.echo(format_text(report, colour=uses_colour(), all_assumptions=show_all))
     if html is not None:
         write_output(html, format_html(report), PAGE, inputs=inputs, option="--html")
     return result.exit_code

@@ -2,9 +2,7 @@
 
 import gc
 import json
-import os
 import re
-import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -16,7 +14,7 @@ from _mcast.cli.shared import common
 from _mcast.cli.shared.bundled import InputPath
 from _mcast.errors import ExitCode
 from _mcast.reporting.text.colour import Painter
-from _mcast.terminal import fit_terminal, terminal_width, wrap, wrap_lines
+from _mcast.terminal import fit_terminal, terminal_width, uses_colour, wrap, wrap_lines
 from _mcast.text import abbreviate
 from _mcast_site.case.reading import Reading, apply_rules, qualify_excerpt
 from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence
@@ -28,6 +26,7 @@ from _mcast_site.ingest.load import load_site
 from _mcast_site.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
 from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.model.flows import parse_flow
+from ...model.vlan_ranges import merge_ranges
 from ..shared.site_options import diagnosed_flow_option
 
 _MAX_FACTS = 12
@@ -98,7 +97,7 @@ def report_unrecognised(exit_code: ExitCode) -> None:
 
 def painter() -> Painter:
     """Return a painter that uses colour only on a terminal."""
-    return Painter(on=sys.stdout.isatty() and not os.environ.get("NO_COLOR"))
+    return Painter(on=uses_colour())
 
 
 def file_lines(result: Reading, *, wants_all: bool) -> Iterator[str]:
@@ -198,12 +197,7 @@ def _fact_lines(section: OutputSection, *, wants_all: bool) -> Iterator[str]:
 
 def _ranges(lines: Sequence[Line]) -> str:
     """Format line numbers, merging consecutive numbers into ranges, for example "line 3, lines 7-9"."""
-    runs: list[list[int]] = []
-    for line in lines:
-        if runs and line.number == runs[-1][1] + 1:
-            runs[-1][1] = line.number
-        else:
-            runs.append([line.number, line.number])
+    runs = merge_ranges((line.number, line.number) for line in lines)
     listed = [
         f"line {first}" if first == last else f"lines {first}-{last}" for first, last in runs[:_MAX_FACTS]
     ]

@@ -30,6 +30,7 @@ from _mcast_site.facts.observation import Fact, Place
 from _mcast_site.facts.patterns import MEMBERSHIP_S, ProbeFigures
 from _mcast_site.facts.port_settings import PortProblem, PortRestriction, TrunkLacks
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, Snooping, TableOverflow
+from ...facts.patterns import QUERY_INTERVAL_S
 from ..cause_types import Cause
 from ..fact_index import FactIndex
 from ..incidents.context import find_activities
@@ -52,8 +53,6 @@ from .incidents import timeline_gaps
 from .limits import guess_gaps, harmless_rate_limits, limit_gaps
 from .settled import settle
 
-_QUERY_INTERVAL_S = 125.0
-"""The default query interval (RFC 9776, section 8.2)."""
 _UNUSED_MULTICAST = "IGMP, MLD and multicast forwarding, which the traffic in use does not need"
 _MULTICAST_FACTS = (NoQuerier, QuerierSeen, Snooping, HostFilter, GroupFlooded, TableOverflow)
 _EVALUATED_SETTINGS = frozenset({"rp_filter", "igmp_max_memberships", *CAPACITY_SETTINGS, *BRIDGE_FILTERS})
@@ -325,7 +324,7 @@ class _Symptoms:
             case KernelSetting() if fact.name not in _EVALUATED_SETTINGS and fact.value:
                 subject = f"the kernel setting {fact.name}"
             case Snooping(on=True, membership_s=float(membership_s)) if not self._knows_interval:
-                if membership_s <= _QUERY_INTERVAL_S:
+                if membership_s <= QUERY_INTERVAL_S:
                     subject = f"whether queries arrive within the membership interval of {membership_s:g} s"
         return subject
 

@@ -9,12 +9,12 @@ from _mcast_site.ingest.configs.base.line_coverage import Clause
 from _mcast_site.ingest.tickets.cisco_settings import ALLOWED, IOS, NXOS
 from _mcast_site.ingest.tickets.cisco_syntax import channel_protocol, setting_key
 from _mcast_site.ingest.tickets.editor import Entry
-from _mcast_site.model.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from _mcast_site.model.vlan_ranges import format_ranges, vlans
+from ...model.vlan_ranges import ALL_VLANS
 from .cisco_blocks import CiscoDraft, compare_lines, find_block, negate, write_block
 from .model import Edit
 
 _MODE, _CHANNEL = "switchport mode", "channel-group"
-_ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
 _RANGES_PER_LINE = 20
 """Keeps a VLAN list well within the 254 characters of a command line."""
 _RANGES_PER_COMMAND = 5
@@ -158,12 +158,12 @@ def _allowed_vlan_commands(old_line: str, new_line: str) -> tuple[list[str], lis
     old, new = _allowed_vlans(old_line), _allowed_vlans(new_line)
     if old == new:
         return [], []
-    if new == _ALL_VLANS:
+    if new == ALL_VLANS:
         return [f"no {ALLOWED}"], []
     if not new:
         return [], [f"{ALLOWED} none"]
     lists = list(_vlan_lists(new))
-    if old == _ALL_VLANS and len(lists) == 1:
+    if old == ALL_VLANS and len(lists) == 1:
         return [], [f"{ALLOWED} {lists[0]}"]
     gains = [f"{ALLOWED} add {text}" for text in _vlan_lists(new - old)]
     return gains, [f"{ALLOWED} remove {text}" for text in _vlan_lists(old - new)]
@@ -171,7 +171,7 @@ def _allowed_vlan_commands(old_line: str, new_line: str) -> tuple[list[str], lis
 
 def _allowed_vlans(line: str) -> frozenset[int]:
     text = line.removeprefix(ALLOWED).strip()
-    return _ALL_VLANS if text in {"", "all"} else frozenset(vlans(text) or ())
+    return ALL_VLANS if text in {"", "all"} else frozenset(vlans(text) or ())
 
 
 def _vlan_lists(numbers: Collection[int]) -> Iterator[str]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind, ranked_groups
-from _mcast.errors import Problem, ScenarioError
+from _mcast.errors import ScenarioError
 from _mcast_site.model.names import base_name, to_scenario_name
 from ..configs.base.line_coverage import LineStatus
 from ..configs.read import Configuration
@@ -42,7 +42,7 @@ def fit_to_scenario(draft: Draft, configurations: Sequence[Configuration]) -> Dr
         if count > 1:
             file, line = locate(draft, ("network", "nodes", name), configurations, "")
             message = f"two devices are named {name}; give each node and switch a unique name"
-            raise ScenarioError((Problem(file=Path(file), line=line or 1, column=1, message=message),))
+            raise ScenarioError.for_file(Path(file), message, line=line or 1)
     return _with_bounded_assumptions(_with_common_subnet(draft, configurations))
 
 

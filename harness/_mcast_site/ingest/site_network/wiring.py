@@ -55,6 +55,11 @@ class Cable:
     is_guess: bool = False
     follows_host: bool = False
 
+    @property
+    def is_known(self) -> bool:
+        """Whether the cable leads to a named port, and is not a guess."""
+        return bool(self.port) and not self.is_guess
+
 
 @dataclass(frozen=True, slots=True)
 class SwitchLink:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from itertools import product
 
 from _mcast.config.linux_commands import LinuxCommand, command
+from _mcast.net.wire import ipv6
 from _mcast_site.model.devices import STANDARD_MTU
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import ListedLink
@@ -28,7 +29,6 @@ from .model import StateClass
 
 _IDENTITY = {"vlan": "id protocol", "vxlan": "id group dstport", "bond": "mode", "ipvlan": "mode"}
 """The options that must agree between hosts, and that only a new interface can change."""
-_MIN_IPV6_MTU = 1280
 _NO_VLAN = "none"
 _NO_MASTER = ""
 
@@ -333,7 +333,7 @@ def mtus(comparison: PeerComparison) -> Iterator[SuspectDraft]:
             continue
         lowest = changed[0]
         draft = _wrong_mtu(comparison, changed, target=targets[lowest.name], remark=remarks[lowest.name])
-        if lowest.mtu < _MIN_IPV6_MTU:  # The kernel removes the IPv6 addresses of such an interface.
+        if lowest.mtu < ipv6.MIN_MTU:  # The kernel removes the IPv6 addresses of such an interface.
             draft.blocks = [(name, 6) for name in group]
         yield draft
 
@@ -386,7 +386,7 @@ def _expected_mtu(comparison: PeerComparison, link: ListedLink) -> tuple[str, st
     target, remark = comparison.consensus(str(link.mtu), peer_values, str(usual))
     # A small MTU is suspect even if all hosts have it, unless it leaves room for the headers of a tunnel.
     is_tunnel = any(_may_be_tunnel(layer) for layer in stack(link, comparison.links))
-    minimum = _MIN_IPV6_MTU if is_tunnel or link.name == "lo" else default
+    minimum = ipv6.MIN_MTU if is_tunnel or link.name == "lo" else default
     if int(target) < minimum:
         return str(default), ""
     return target, remark

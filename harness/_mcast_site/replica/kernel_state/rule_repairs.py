@@ -10,6 +10,7 @@ from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
 from _mcast.net.protocols.firewall.rules import UnmodelledEffect
+from _mcast.net.wire import ipv6
 from _mcast_site.model.firewall import RuleLine, reaching_hooks
 from _mcast_site.model.openings import (
     ADDRESS_RESOLUTION,
@@ -27,7 +28,6 @@ _OUTBOUND_HOOKS = frozenset({"output", "postrouting", "egress"})
 _VERSIONS = {"ip": {4}, "ip6": {6}, "arp": {4}}
 _IPTABLES = {"ip": "iptables-nft", "ip6": "ip6tables-nft"}
 _TABLES = frozenset({"filter", "nat", "mangle", "raw", "security"})
-_MIN_MTU = 1280
 _STALE_NAT = "delete the translated connections with `conntrack -D -p udp`, because they outlive the rule"
 _NOTRACK_HOOKS = ("prerouting", "output")
 
@@ -190,7 +190,7 @@ def _widening_traffic(rule: RuleLine, paths: Sequence[Path]) -> list[tuple[_Traf
     if any(path.destination.is_multicast for path in paths):
         membership.append(_TrafficKind.MEMBERSHIP)
     control = [_TrafficKind.NEIGHBOURS, *membership]
-    if any(path.size > _MIN_MTU for path in paths):
+    if any(path.size > ipv6.MIN_MTU for path in paths):
         control += [_TrafficKind.FRAGMENTS, _TrafficKind.TOO_BIG]
 
     sets: list[tuple[_TrafficKind, ...]] = []

@@ -362,7 +362,7 @@ class Observer:
         if effect:
             return effect
         fencing = result.fencing
-        if fencing is None or fencing.state in {FencingState.SAFE, FencingState.UNDECIDED}:
+        if fencing is None or not fencing.is_endangered:
             return ""
         return fencing.text
 

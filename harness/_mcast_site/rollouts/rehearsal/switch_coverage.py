@@ -94,7 +94,7 @@ def _tree_protocol_lines(state: SiteState, *versions: Configuration) -> Iterator
 
     A rehearsal blocks the ports whose tree restarts, and these may be none if all of them are edge ports.
     """
-    if any(cable.is_guess or not cable.port for cable in state.cables.values()):
+    if any(not cable.is_known for cable in state.cables.values()):
         return
     for configuration in versions:
         if line_number := configuration.device.tree.lines.get("protocol"):

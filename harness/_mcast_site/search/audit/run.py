@@ -9,7 +9,7 @@ from _mcast.analysis.verdicts.verification import Verification, verify
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.batch.coordinator import Batch, PlanFactory
 from _mcast.engine.runner.cached_assumptions import planned_assumptions
-from _mcast.errors import HarnessError, ScenarioError
+from _mcast.errors import HarnessError
 from _mcast.plan.relevance import relevant_assumptions
 from _mcast.plan.types.conditional import without_folder
 from _mcast.plan.types.model import Plan
@@ -175,10 +175,8 @@ class _Audit:
 
     def _trial(self, failure: Failure, answer: Observation | HarnessError) -> FailureTrial:
         if isinstance(answer, HarnessError):
-            reason = answer.problems[0].message if isinstance(answer, ScenarioError) else str(answer)
-            return FailureTrial(
-                failure=failure, impact=None, doubt=f"the failure cannot be simulated: {reason}"
-            )
+            doubt = f"the failure cannot be simulated: {answer.first_message}"
+            return FailureTrial(failure=failure, impact=None, doubt=doubt)
         own = self._record_assumptions(answer)
         context = Context(Claim.AUDIT, uses_multicast=self._site.uses_multicast)
         doubts = (item.reason for item in own if can_hide_failure(item, context))

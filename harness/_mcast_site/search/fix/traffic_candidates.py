@@ -89,7 +89,7 @@ def ttl_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]
 
 def _needed_ttl(plan: Plan) -> int:
     """Return a TTL that is sufficient even if a path crosses every router."""
-    return len({host.node or host.name for host in plan.routers if host.forwards}) + 1
+    return len({host.owner for host in plan.routers if host.forwards}) + 1
 
 
 def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:

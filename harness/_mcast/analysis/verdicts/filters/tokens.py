@@ -22,7 +22,7 @@ _HOPS = 64
 def explain_own_token(history: History, cluster: PlanCorosync, at_s: float) -> str:
     """Name the rule that keeps a node from forming a ring of one. Return "" if there is no such node."""
     log = history.clusters
-    running = (node for node in cluster.hosts if log.is_running(node, at_s))
+    running = log.running(cluster.hosts, at_s)
     rings = {node: log.members(cluster.number, node, at_s) for node in running}
     for node, members in rings.items():
         has_partner = any(rings.get(member) == members for member in members if member != node)

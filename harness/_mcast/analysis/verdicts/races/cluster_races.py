@@ -153,7 +153,7 @@ class ClusterRaces:
 
     def _is_whole_at(self, at_s: float) -> bool:
         log, cluster = self._history.clusters, self._cluster
-        running = {node for node in cluster.hosts if log.is_running(node, at_s)}
+        running = set(log.running(cluster.hosts, at_s))
         return all(running.issubset(log.members(cluster.number, node, at_s)) for node in running)
 
     @cached_property

@@ -136,7 +136,7 @@ def filter_tables(
         switch = switches.get(end.device)
         if switch is None:
             host = plan.host(end.device)
-            owner, namespace = host.node or host.name, fabric.host_fd(host.name)
+            owner, namespace = host.owner, fabric.host_fd(host.name)
             device = HOST_BRIDGE_PORT[0] if host.name in on_port else host.interface
         else:
             namespace, device = fabric.vlan_interface(switch.name, end.port)

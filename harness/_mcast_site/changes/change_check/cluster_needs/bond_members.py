@@ -24,7 +24,7 @@ def has_replacement(needs: NeedsCheck, card: Card) -> bool:
     cables = [new.cables[member] for member in members if member in new.switching.port_of]
     for cable in cables:
         switch = new.switches.get(cable.switch)
-        if switch is None or cable.is_guess or not cable.port:
+        if switch is None or not cable.is_known:
             return False
         if not can_replace(switch.group(cable.port), lost) or not all(map(switch.has_vlan, vlans)):
             return False

@@ -107,7 +107,7 @@ def _new_server_files(needs: NeedsCheck, old: Site) -> set[str]:
     """Return the network files of the new servers whose addresses the needs trace from known ports."""
     state, names = needs.new, set()
     subnets = {own.value.network for host in configured_nodes(state) for own in host.addresses}
-    unplaced = {card.host for card, cable in state.cables.items() if cable.is_guess or not cable.port}
+    unplaced = {card.host for card, cable in state.cables.items() if not cable.is_known}
     for host in state.hosts.values():
         is_new = host.name not in needs.old.hosts or needs.old.hosts[host.name].configuration is None
         if not is_new or host.configuration is None or host.name in unplaced or host.device.bridges:

@@ -8,7 +8,7 @@ from .bond_members import can_replace
 def has_equivalent_port(old: SiteState, new: SiteState, old_card: Card, new_card: Card) -> bool:
     """Return whether a card of NEW works on another port of the same switch, with the same settings."""
     before, after = old.cables[old_card], new.cables[new_card]
-    are_known = all(cable.port and not cable.is_guess for cable in (before, after))
+    are_known = all(cable.is_known for cable in (before, after))
     if not are_known or after.switch != before.switch or new_card not in new.switching.port_of:
         return False
     old_port = old.switches[before.switch].group(before.port)

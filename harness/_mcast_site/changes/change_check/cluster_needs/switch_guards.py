@@ -101,7 +101,7 @@ def _guarded_bridges(assessment: Assessment) -> Iterator[_Fault]:
     state = assessment.state
     for card in _bpdu_senders(state):
         cable = state.cables.get(card)
-        if cable is None or cable.is_guess or not cable.port or cable.switch not in state.switches:
+        if cable is None or not cable.is_known or cable.switch not in state.switches:
             continue
         switch = state.switches[cable.switch]
         port = switch.group(cable.port)

@@ -6,6 +6,7 @@ The checks use the resolved interfaces, so they apply to every configuration for
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from _mcast.net.wire import ipv6
 from _mcast_site.ingest.configs.linux.bonds import is_bond_mode
 from _mcast_site.ingest.configs.linux.links import OVS
 from _mcast_site.model.attachments import FrameTracer
@@ -15,7 +16,6 @@ from _mcast_site.model.hosts import HostInterface, HostNetwork
 
 VLAN_MTU = "VLAN MTU"
 _MAX_VNI = (1 << 24) - 1
-_MIN_IPV6_MTU = 1280
 
 
 class _Problem(NamedTuple):
@@ -35,7 +35,7 @@ def rejected_combinations(device: Device) -> Iterator[_Problem]:
         if interface.kind == "vlan":
             yield from _vlan_problems(tracer, interface)
         has_ipv6 = any(":" in address for address in interface.addresses or ())
-        if has_ipv6 and interface.mtu and interface.mtu < _MIN_IPV6_MTU:
+        if has_ipv6 and interface.mtu and interface.mtu < ipv6.MIN_MTU:
             yield _Problem(
                 interface=interface.name,
                 subject="IPv6 MTU",

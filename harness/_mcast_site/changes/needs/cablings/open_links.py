@@ -203,7 +203,7 @@ class OpenLinks:
         """Yield the switch and the untagged VLAN of each known port of an uplink."""
         for name in uplink.cards:
             cable = self._old.cables[Card(host.name, name)]
-            is_known = cable.port and not cable.is_guess and cable.switch in self._old.switches
+            is_known = cable.is_known and cable.switch in self._old.switches
             if is_known and (vlan := untagged_vlan(self._old.switches[cable.switch].group(cable.port))):
                 yield cable.switch, vlan
 

@@ -47,7 +47,7 @@ class GuestPaths:
         self.edges = EdgePorts(self.state)
         self._ports: dict[Card, list[ActivePort]] = {}
         for card, cable in state.cables.items():
-            if cable.port and not cable.is_guess:
+            if cable.is_known:
                 self._ports[card] = self.state.switching.enabled_ports([(cable.switch, cable.port)])
 
     def reach(self, node: str, attachments: Collection[Attachment]) -> GuestReach | None:

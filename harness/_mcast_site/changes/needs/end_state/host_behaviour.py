@@ -93,7 +93,7 @@ def tolerated_mtu_races(old: Assessment, new: Assessment) -> set[tuple[str, str]
 def _has_known_ports(assessment: Assessment, host: Host, bridge: str) -> bool:
     for attachment in host.tracer.from_guest(bridge):
         cable = assessment.state.cables.get(Card(host.name, attachment.port))
-        if cable is None or cable.is_guess or not cable.port:
+        if cable is None or not cable.is_known:
             return False
     return True
 

@@ -8,6 +8,7 @@ from _mcast_site.facts.traffic import LldpNeighbour
 from _mcast_site.ingest.outputs.base.parsed_output import OutputSection, ParsedOutput
 from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.model.neighbours import DiscoveredNeighbour
+from ...configs.facts import spanned_line_numbers
 from ..outputs import LEGEND, parse_outputs, stated_cabling
 
 
@@ -19,7 +20,7 @@ def add_neighbours(reading: ParsedOutput, lines: Sequence[Line], host: str) -> P
             sections.append(_section("neighbour table", table.neighbours, part, host))
     if not sections:
         return reading
-    taken = {number for section in sections for number in range(section.first, section.last + 1)}
+    taken = spanned_line_numbers(sections)
     taken.update(line.number for line in lines if LEGEND.match(line.text))
     return replace(
         reading,

@@ -13,6 +13,7 @@ from _mcast_site.facts.hosts import Bond, BondMember, BridgePort, BridgeVlans, I
 from _mcast_site.facts.observation import Place
 from _mcast_site.facts.snooping import Family, Snooping
 from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
+from ....model.vlan_ranges import merge_ranges
 from ..base.output_format import ParseContext, define_format
 from ..base.records import Record, child, number_of
 from .error_counters import error_kinds
@@ -265,20 +266,10 @@ def add_vlans(context: ParseContext, listed: Iterable[VlanRecord]) -> None:
             places[0],
             BridgeVlans,
             interface=name,
-            vlans=_merge_ranges([span for span, _ in ranges]),
-            untagged=_merge_ranges([span for span, entry in ranges if entry.is_untagged]),
+            vlans=merge_ranges([span for span, _ in ranges]),
+            untagged=merge_ranges([span for span, entry in ranges if entry.is_untagged]),
             pvid=next((span[0] for span, entry in ranges if entry.is_pvid), None),
         )
-
-
-def _merge_ranges(ranges: Sequence[tuple[int, int]]) -> tuple[tuple[int, int], ...]:
-    merged: list[tuple[int, int]] = []
-    for first, last in sorted(ranges):
-        if merged and first <= merged[-1][1] + 1:
-            merged[-1] = (merged[-1][0], max(last, merged[-1][1]))
-        else:
-            merged.append((first, last))
-    return tuple(merged)
 
 
 FORMATS = (

@@ -9,11 +9,10 @@ from dataclasses import replace
 
 from _mcast_site.facts.host_multicast import GroupArrived, GroupFlooded, GroupJoined
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
+from ....facts.patterns import QUERY_INTERVAL_S
 from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line
 
-_QUERY_INTERVAL_S = 125.0
-"""The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""
 _NETWORK = r"(?P<family>IGMP|MLD)(?: in VLAN (?P<vlan>[\d.]+))?"
 _NOBODY = re.compile(rf"^{_NETWORK}: no querier (?:seen|heard) for (?P<for>[\d.]+) s")
 _QUERIER = re.compile(
@@ -63,7 +62,7 @@ def _summary(context: ParseContext) -> None:
             context.at(line)
         elif match := _NOBODY.match(line.text):
             at, for_s = context.at(line), parse_float(match["for"]) or 0.0
-            if for_s >= _QUERY_INTERVAL_S and (match["vlan"] or not is_all_tagged):
+            if for_s >= QUERY_INTERVAL_S and (match["vlan"] or not is_all_tagged):
                 context.facts.append(
                     NoQuerier(
                         where=_at(context, where),

@@ -18,12 +18,11 @@ from _mcast_site.facts.host_multicast import GroupArrived, GroupCaptured, GroupR
 from _mcast_site.facts.logs import VrrpMasters, VrrpSoleSender
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
 from _mcast_site.facts.traffic import COROSYNC_PORT, QueriesUnanswered, UnicastCaptured, VrrpInUse
+from ....facts.patterns import QUERY_INTERVAL_S
 from ..base.networks import is_group
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 
-_QUERY_INTERVAL_S = 125.0
-"""The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""
 _OTHER_QUERIER_S = 255.0
 """The other querier present interval, in seconds (RFC 9776 section 8.5).
 
@@ -312,7 +311,7 @@ class _Capture:
         for (family, address), querier in self._queriers.items():
             self._querier(family, address, querier)
         lasted_s = self._now_s - (self._first_s or 0.0) if self._first_s is not None else 0.0
-        long_enough = lasted_s >= _QUERY_INTERVAL_S and not _RESTRICTIVE_FILTER.search(
+        long_enough = lasted_s >= QUERY_INTERVAL_S and not _RESTRICTIVE_FILTER.search(
             self._context.block.command
         )
         for family, line in self._messages.items():

@@ -401,10 +401,7 @@ def _additions(old: ActiveInterface, new: ActiveInterface) -> Iterator[str]:
 
 
 def _route(route: HostRoute) -> str:
-    gateway = f" via {route.gateway}" if route.gateway else ""
-    metric = f" metric {route.metric}" if route.metric else ""
-    onlink = " onlink" if route.is_onlink else ""
-    return f"{route.destination}{gateway} dev {quote(route.interface)}{metric}{onlink}"
+    return " ".join(map(quote, route.arguments))
 
 
 def _link_settings(change: NetworkChange, complete: Collection[str] = ()) -> Iterator[str]:

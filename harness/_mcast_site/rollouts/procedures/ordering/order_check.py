@@ -52,9 +52,8 @@ def _possible_outages(order: Order) -> Iterator[Unverified]:
 
 def _search_without_snooping(old: SiteState, new: SiteState) -> Order:
     # Snooping is too slow to simulate for every order, and the transition covers the loss that it causes.
-    setting = replace(old.setting, simulates_snooping=False)
-    start = replace(old, setting=setting)
-    end = replace(new, setting=setting)
+    start = old.without_snooping()
+    end = replace(new, setting=start.setting)
     return OrderSearch(StepParser(start, end), Goal.of(end), weighs_needs=False).run(start)
 
 

@@ -232,10 +232,8 @@ def _link_risk(state: SiteState, switches: Collection[str], vlans: frozenset[int
 
 def _impaired_need(usual: SiteState, blocked: SiteState) -> str:
     """Return the title of a need whose paths are worse in the second state, or an empty string."""
-    before, after = (
-        Assessment(replace(state, setting=replace(state.setting, simulates_snooping=False))).needs
-        for state in (usual, blocked)
-    )
+    before = Assessment(usual.without_snooping()).needs
+    after = Assessment(blocked.without_snooping()).needs
     return next((need.title for name, need in after.items() if need.is_worse_than(before.get(name))), "")
 
 

@@ -31,8 +31,7 @@ def _with_all_members(state: SiteState) -> Assessment:
     stopped = {node: config for node, config in state.files.items() if node not in omitted}
     if not stopped:
         return assessment_of(state)
-    setting = replace(state.setting, simulates_snooping=False)
-    return Assessment(replace(state, running={**state.running, **stopped}, setting=setting))
+    return Assessment(replace(state.without_snooping(), running={**state.running, **stopped}))
 
 
 def _server_results(before: Assessment, after: Assessment) -> Iterator[NeedResult]:
