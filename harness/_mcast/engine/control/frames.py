@@ -15,7 +15,6 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from enum import IntEnum
-from types import TracebackType
 from typing import Self
 
 _HEADER = struct.Struct("!BI")
@@ -141,9 +140,7 @@ class Signals:
         ]
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         for number, handler in zip(self._numbers, self._before, strict=True):
             signal.signal(number, handler)
         signal.set_wakeup_fd(self._waker)

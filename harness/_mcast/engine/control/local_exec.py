@@ -211,12 +211,19 @@ def _restoring_terminal() -> Iterator[None]:
         is_ours = os.tcgetpgrp(terminal) == os.getpgrp()
         yield
         if is_ours and os.tcgetpgrp(terminal) != os.getpgrp():
-            before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
             with suppress(OSError):
-                os.tcsetpgrp(terminal, os.getpgrp())
-            signal.signal(signal.SIGTTOU, before)
+                take_terminal(terminal)
     finally:
         os.close(terminal)
+
+
+def take_terminal(terminal: int) -> None:
+    """Make this process's group the foreground process group of a terminal. Raises OSError."""
+    before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+    try:
+        os.tcsetpgrp(terminal, os.getpgrp())
+    finally:
+        signal.signal(signal.SIGTTOU, before)
 
 
 def _refused(error: OSError) -> HostError:

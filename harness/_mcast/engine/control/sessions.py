@@ -11,7 +11,6 @@ import pickle
 import select
 import signal
 import socket
-import struct
 import sys
 import termios
 import traceback
@@ -150,7 +149,7 @@ class _Session:
                     (os.killpg if number in _TERMINAL_SIGNALS else os.kill)(self._child, number)
             case Kind.SIZE:
                 rows, columns = map(int, payload.split())
-                _set_size(self._terminal, (rows, columns))
+                termios.tcsetwinsize(self._terminal, (rows, columns))
             case _:
                 raise ValueError(f"unexpected {kind.name} frame from the client")
 
@@ -242,7 +241,7 @@ class _Session:
         Return the file descriptor of the terminal side that the user's program will use.
         """
         self._terminal, slave = os.openpty()
-        _set_size(self._terminal, size)
+        termios.tcsetwinsize(self._terminal, size)
         os.setsid()
         fcntl.ioctl(slave, termios.TIOCSCTTY, 0)
         self._input = self._terminal
@@ -259,7 +258,7 @@ class _Session:
             for number, descriptor in enumerate(theirs):
                 os.dup2(descriptor, number)
             if self._terminal >= 0:
-                _take_terminal()
+                local_exec.take_terminal(_STDIN)
             for descriptor in {*theirs, self._input, *self._outputs, self._frames.fileno()} - {0, 1, 2}:
                 os.close(descriptor)
             sys.stdout, sys.stderr = streams.best_effort_stream(_STDOUT), streams.best_effort_stream(_STDERR)
@@ -288,14 +287,3 @@ class _Session:
             self._frames.send(Kind.STOPPED)
             return None
         return os.waitstatus_to_exitcode(status) if os.WIFEXITED(status) else 128 + os.WTERMSIG(status)
-
-
-def _set_size(terminal: int, size: Size) -> None:
-    fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", *size, 0, 0))
-
-
-def _take_terminal() -> None:
-    """Make this process's group the foreground process group of the terminal."""
-    before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
-    os.tcsetpgrp(_STDIN, os.getpgrp())
-    signal.signal(signal.SIGTTOU, before)
