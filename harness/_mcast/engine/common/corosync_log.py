@@ -12,6 +12,7 @@ from ipaddress import ip_address
 
 from _mcast.config import corosync_messages as messages
 from _mcast.config.cluster import Transport
+from _mcast.net.protocols.knet.events import MtuChanged
 from _mcast.net.protocols.probes.output_lines import OmpingParser, ProbeEvent
 from _mcast.net.protocols.probes.program import Event, JoinRequest, RequestSentToAll
 from _mcast.net.protocols.quorum.service import QuorumChanged
@@ -83,13 +84,6 @@ class PauseLogged(Event):
 
     duration_s: float
     message: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class MtuLogged(Event):
-    """An event for a log message that gives kronosnet's new maximum payload size."""
-
-    size: int
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -262,7 +256,7 @@ class CorosyncLines:
         if found := messages.NOT_SCHEDULED.search(line) or messages.PAUSE_DETECTED.search(line):
             return PauseLogged(duration_s=int(found["ms"]) / 1000, message=line[found.start() :].strip())
         if found := messages.DATA_MTU.search(line):
-            return MtuLogged(size=int(found["size"]))
+            return MtuChanged(size=int(found["size"]))
         if self._group is not None and messages.INTERFACE_UP.search(line):
             return JoinRequest(group=self._group)
         return self._parse_loss(line)

@@ -10,7 +10,6 @@ from _mcast.analysis.observations.model import (
     LOGGED_PAUSE,
     ClusterFormed,
     ClusterLink,
-    ClusterMtu,
     ClusterReload,
     ClusterReloadRejected,
     ClusterStartFailed,
@@ -37,7 +36,6 @@ from .corosync_log import (
     DaemonExited,
     FencingStarted,
     LinkLogged,
-    MtuLogged,
     PauseLogged,
     ReloadLogged,
     ReloadNoted,
@@ -203,10 +201,6 @@ def _link(event: LinkLogged, when: EventContext) -> ClusterLink:
     )
 
 
-def _mtu(event: MtuLogged, when: EventContext) -> ClusterMtu:
-    return ClusterMtu(at_s=when.at_s, tool=when.tool, host=when.host, size=event.size)
-
-
 def _pause(event: PauseLogged, when: EventContext) -> HostDisturbance:
     detail = f'{when.host} logged "{event.message}"'
     return HostDisturbance(
@@ -265,7 +259,6 @@ def _reload_note(event: ReloadNoted, when: EventContext) -> Remark:
 LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     RingLogged: _ring,
     LinkLogged: _link,
-    MtuLogged: _mtu,
     PauseLogged: _pause,
     ReloadLogged: _reload,
     ReloadRejected: _reload_rejected,

@@ -18,11 +18,12 @@ from _mcast.config.cluster import (
     Transport,
 )
 from _mcast.engine.common.corosync_config import configuration
-from _mcast.engine.common.corosync_log import CorosyncLines, LinkLogged, MtuLogged, RingLogged, StartFailed
+from _mcast.engine.common.corosync_log import CorosyncLines, LinkLogged, RingLogged, StartFailed
 from _mcast.engine.common.probe_programs import programs_of
 from _mcast.engine.common.probe_records import ToolRecords
 from _mcast.engine.netns.workloads.installed_programs import scheduled_command_line
 from _mcast.engine.netns.workloads.probe_output import ToolOutput
+from _mcast.net.protocols.knet.events import MtuChanged
 from _mcast.net.protocols.probes.output_lines import ParsedReply
 from _mcast.net.protocols.probes.program import JoinRequest, RequestSentToAll
 from _mcast.net.protocols.quorum.service import QuorumChanged
@@ -110,7 +111,7 @@ def test_log_is_parsed_into_ring_quorum_link_and_message_events():
         JoinRequest(group=RING.group),
         RingLogged(ring="1.5", members=("a",)),
         LinkLogged(peer="c", link=1, up=True),
-        MtuLogged(size=1397),
+        MtuChanged(size=1397),
         RingLogged(ring="3.1d", members=("a", "b", "c")),
         QuorumChanged(quorate=True, votes=4, expected_votes=5),
         RequestSentToAll(peers=ADDRESSES[1:], sequence=7),
