@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from itertools import islice
 from typing import Any
 lazy import multiprocessing
-lazy from concurrent.futures import Future, ProcessPoolExecutor, as_completed
+lazy from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, as_completed, wait
 
 from _mcast.net.sockets.platform import cores, is_linux
 lazy from ..runner.workers import die_with_parent
@@ -55,8 +55,6 @@ def answers_to_stream[Task, Answer](
     if jobs == 1 or not is_linux():
         yield from map(ask, tasks)
         return
-    from concurrent.futures import FIRST_COMPLETED, wait  # noqa: PLC0415  needed only for workers
-
     with _workers(ask, jobs) as submit:
 
         def finish() -> Iterator[tuple[int, Answer]]:

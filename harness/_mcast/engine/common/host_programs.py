@@ -87,11 +87,6 @@ def lives(
     yield start_s, stop_s, False
 
 
-def _no_servers(plan: Plan, tool: PlanTool, installed: bool) -> Iterable[ScheduledProgram]:
-    del plan, tool, installed
-    return ()
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class InstalledProgram:
     """The third-party program that a lab runs if the scenario specifies ``tool: system``.
@@ -150,7 +145,7 @@ class ToolKind:
 
     program: Callable[[Plan, Any, PlanHost, random.Random], ProbeProgram]
     role: ProgramRole = ProgramRole.CLIENT
-    servers: Callable[[Plan, Any, bool], Iterable[ScheduledProgram]] = _no_servers
+    servers: Callable[[Plan, Any, bool], Iterable[ScheduledProgram]] = lambda *_: ()
     records: Mapping[type[Event], RecordConverter] = field(default_factory=lambda: COMMON)
     installed: InstalledProgram | None = None
     is_service: bool = False

@@ -305,7 +305,8 @@ class QuorumMonitor(_Client):
         super().__init__("votequorum", 8, callbacks)
         self._settings = settings
         self._is_tracking = False
-        self._is_quorate = False
+        self.is_quorate = False
+        """Whether the node had quorum when its last ring finished synchronising."""
         self._members = 0
         self._stable_since_s = math.inf
         """The time at which the current ring finished synchronising, or infinity if it has not finished."""
@@ -316,11 +317,6 @@ class QuorumMonitor(_Client):
     def is_complete(self) -> bool:
         """Whether the ring contains all nodes."""
         return self._members > len(self._settings.addresses)
-
-    @property
-    def is_quorate(self) -> bool:
-        """Whether the node had quorum when its last ring finished synchronising."""
-        return self._is_quorate
 
     @property
     def stable_s(self) -> float:
@@ -345,7 +341,7 @@ class QuorumMonitor(_Client):
 
     def _quorum(self, handle: int, context: int, quorate: int, count: int, nodes: int) -> None:
         del handle, context, count, nodes
-        self._is_quorate = bool(quorate)
+        self.is_quorate = bool(quorate)
         self._stable_since_s = min(self._stable_since_s, time.monotonic())
         self._report()
 
@@ -356,7 +352,7 @@ class QuorumMonitor(_Client):
             return
         if not self._settings.polls_votes:
             self._reads_at_s = math.inf
-        quorate = "yes" if self._is_quorate else "no"
+        quorate = "yes" if self.is_quorate else "no"
         line = f"votequorum: quorate={quorate} votes={votes.total} expected={votes.expected}"
         if line != self._reported:
             self._reported = line

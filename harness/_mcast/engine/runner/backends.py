@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from importlib import import_module
+from typing import cast
 
 from _mcast.errors import HarnessError, HostError
 from _mcast.net.sockets.platform import is_linux, require_linux
@@ -112,7 +113,7 @@ def create(name: str) -> Backend:
         return _UnavailableBackend(name)
     if isinstance(factory, str):
         module, _, attribute = factory.partition(":")
-        factory = _as_factory(getattr(import_module(module), attribute))
+        factory = cast("Factory", getattr(import_module(module), attribute))
     return factory(kernel) if kernel else factory()
 
 
@@ -198,10 +199,6 @@ def preload(name: str, *, with_tools: bool = True) -> None:
             if with_tools and name != MODEL:
                 import_module("_mcast.engine.netns.workloads.probes")
     gc.enable()
-
-
-def _as_factory(found: Factory) -> Factory:
-    return found
 
 
 # A placeholder for lab backends on macOS and Windows, where the real backends cannot be imported.

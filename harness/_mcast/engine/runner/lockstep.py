@@ -6,7 +6,6 @@ import socket
 import struct
 from contextlib import suppress
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 from _mcast.analysis.observations.model import Record
@@ -25,6 +24,7 @@ from .workers import Worker, check_host
 
 _HEADER = struct.Struct("!I")
 _TEARDOWN_LIMIT_S = 20.0
+_LOG_LINES = 20
 
 
 def connect(backend: Backend, plan: Plan, options: Options, emit: Emit) -> LabConnection:
@@ -42,7 +42,6 @@ class _ChildConnection:
 
     def __init__(self, backend: Backend, plan: Plan, options: Options, emit: Emit) -> None:
         self._emit = emit
-        self._log = options.folder / LOG
         self._grace_s = grace_period_s(plan)
         self._is_idle = self._is_disowned = False
         self._processors = ProcessorWatch(memfd_create("stalls"))
@@ -51,7 +50,7 @@ class _ChildConnection:
         with theirs:
             self._worker = Worker(
                 lambda _: _run_lab(backend, plan, options, theirs),
-                self._log,
+                options.folder / LOG,
                 plan,
                 "",
                 needs=(theirs.fileno(), self._processors.log),
@@ -71,7 +70,8 @@ class _ChildConnection:
         except TimeoutError:
             raise LabError(f"the lab did not respond within {timeout_s:.0f} s") from None
         except EOFError, ConnectionError:
-            raise LabError(f"the lab process exited unexpectedly\n{_tail(self._log)}".strip()) from None
+            tail = "\n".join(self._worker.last_log_lines(_LOG_LINES))
+            raise LabError(f"the lab process exited unexpectedly\n{tail}".strip()) from None
         for record in records:
             self._emit(record)
         if isinstance(outcome, HarnessError):
@@ -169,10 +169,3 @@ def _read(sock: socket.socket, length: int) -> bytearray:
             raise EOFError
         data += chunk
     return data
-
-
-def _tail(log: Path) -> str:
-    try:
-        return "\n".join(log.read_text(encoding="utf-8", errors="replace").splitlines()[-20:])
-    except OSError:
-        return ""

@@ -26,7 +26,7 @@ from ..netns.external.survey import CONVERGENCE_S
 from . import load
 from .attempts import link_attempts
 from .backends import create
-from .events import Event, Finished, LabLeftRunning, Listener, PhaseEntered, Queued, ignore
+from .events import Finished, LabLeftRunning, Listener, PhaseEntered, Queued, ignore
 from .folder import RunFolder
 from .outcome import Outcome
 from .pace import Pace
@@ -506,8 +506,7 @@ class Pool:
             outcome = replace(outcome, remarks=(*job.remarks, *outcome.remarks))
         self._has_used_real_switch |= bool(outcome.plan.real_ports and outcome.verdicts)
         self._finished[job.key] = outcome
-        event: Event = Finished(key=job.key, outcome=outcome)
-        self._listen(event)
+        self._listen(Finished(key=job.key, outcome=outcome))
 
 
 def _is_cpu_bound(backend: str) -> bool:
@@ -540,10 +539,7 @@ def _crash_outcome(running: _Running, ending: str) -> Outcome:
         return Outcome(
             plan=request.plan, backend=request.backend, folder=running.folder.path, interrupted=True
         )
-    try:
-        tail = running.folder.log.read_text(encoding="utf-8", errors="replace").splitlines()[-_LOG_LINES:]
-    except OSError:
-        tail = []
+    tail = running.worker.last_log_lines(_LOG_LINES)
     message = (
         f"the lab process {ending} in phase {running.phase!r} without producing a result; see "
         f"{running.folder.log}"

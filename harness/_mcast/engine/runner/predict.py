@@ -62,7 +62,6 @@ def predict(
         plan,
         chosen,
         memory,
-        lambda: memory.records,
         listen=listen,
         key=key,
         folder=None,

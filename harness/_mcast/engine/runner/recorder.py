@@ -8,7 +8,7 @@ evaluated. This module builds no labs, contains no verdict logic and prints noth
 import platform
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -57,6 +57,8 @@ class LabAborted(KeyboardInterrupt):
 class RecordStore(Protocol):
     """Storage for the records of a run."""
 
+    records: list[Record]
+
     def write(self, record: Record) -> None:
         """Store one record."""
         ...
@@ -80,8 +82,7 @@ class MemoryStore:
 class RunMonitor:
     """Stores the records of one run, reports progress to a listener, and evaluates the run when it ends.
 
-    ``kept`` is a function that returns all records stored so far. ``began_s`` is the start time of the run,
-    from ``time.monotonic``.
+    ``began_s`` is the start time of the run, from ``time.monotonic``.
     """
 
     def __init__(  # noqa: PLR0913  one parameter for each option
@@ -89,7 +90,6 @@ class RunMonitor:
         plan: Plan,
         backend: Backend,
         keeper: RecordStore,
-        kept: Callable[[], Iterable[Record]],
         *,
         listen: Listener,
         key: str,
@@ -103,7 +103,6 @@ class RunMonitor:
         self._plan = plan
         self._backend = backend
         self._keeper = keeper
-        self._kept = kept
         self._listen = listen
         self._key = key
         self._folder = folder
@@ -190,7 +189,8 @@ class RunMonitor:
     def _diagnose_hosts(self) -> None:
         if self._inspector is None or self._folder is None:
             return
-        for record in diagnose_hosts(History(self._kept(), self._plan), self._folder, self._inspector):
+        history = History(self._keeper.records, self._plan)
+        for record in diagnose_hosts(history, self._folder, self._inspector):
             self._keeper.write(record)
 
     def outcome_so_far(self) -> Outcome:
@@ -206,7 +206,7 @@ class RunMonitor:
         fault, fault_cause, is_pass_doubtful = "", "", False
         missing: Iterable[str] = ()
         if not interrupted and (error is None or runs_real_programs(plan)):
-            history = History(self._kept(), plan)
+            history = History(self._keeper.records, plan)
             verdicts = judge_history(history, plan.expectations) if error is None else ()
             fault = _describe_fault(history)
             fault_cause = find_fault_cause(history, verdicts) if self._explains_fault else ""

@@ -195,7 +195,6 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
                 plan,
                 backend,
                 keeper,
-                lambda: keeper.records,
                 listen=listen,
                 key=key,
                 folder=folder.path,

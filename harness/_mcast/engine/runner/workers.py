@@ -141,6 +141,7 @@ class Worker:
         self.pid = pid
         self.pipe = reader
         self.pidfd = pidfd_open(pid)
+        self._log = log
         self._plan = plan
         self._buffer = bytearray()
         self._reaped = False
@@ -209,6 +210,13 @@ class Worker:
         if os.WIFSIGNALED(status):
             return f"was killed by {signal.Signals(os.WTERMSIG(status)).name}"
         return f"exited with status {os.WEXITSTATUS(status)}"
+
+    def last_log_lines(self, count: int) -> list[str]:
+        """Return the end of the child's output, or nothing if the log cannot be read."""
+        try:
+            return self._log.read_text(encoding="utf-8", errors="replace").splitlines()[-count:]
+        except OSError:
+            return []
 
     def _read(self) -> bytes:
         try:
