@@ -11,6 +11,7 @@ from .broadcast_domains import Crossing, Domain, attach_host
 from .port_channels import LogicalLink
 from .port_model import PortModel
 from .switch_ends import Fault, HostEnd, SwitchEnd
+from .vlans import is_svi_down
 
 _ONE_WAY = (
     "a VLAN that is tagged at only one end of a link is treated as disconnected, but the tagged frames may "
@@ -68,8 +69,7 @@ def list_disconnections(model: PortModel, errors: ErrorCollector) -> tuple[Disco
 
 def _svi_faults(domain: Domain) -> Iterator[Fault]:
     chassis, vlan = domain
-    entry = (chassis.written.vlans or {}).get(vlan or 0)
-    if vlan is not None and entry is not None and entry.svi == "down":
+    if vlan is not None and is_svi_down(chassis.written, vlan):
         yield Fault(
             kind=DisconnectionKind.SVI_DOWN,
             chassis=chassis.name,

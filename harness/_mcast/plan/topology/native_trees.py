@@ -60,7 +60,7 @@ def linux_bridges_with_stp(written: Network, names: Names, switches: Iterable[Pl
 
 def _entries(written: Network, names: Names) -> dict[str, Switch]:
     entries: dict[str, Switch] = {}
-    for name, entry in (written.switches | written.bridges).items():
+    for _, name, entry in written.switch_entries():
         entries |= dict.fromkeys(names.several[name] if entry.count else (name,), entry)
     return entries
 

@@ -129,7 +129,10 @@ def plan_network(
     """
     used = None if model is None else {domain_name(chassis.name, vlan) for chassis, vlan in model.used}
     devices = number_devices(network, names, errors, used, None if model is None else model.shared)
-    wiring = _wire(network, names, devices, errors, model)
+    if model is None:
+        wiring = assign_ports(network, names, devices, errors)
+    else:
+        wiring = wire_ports(model, devices, network.mtu, errors)
     if runs_programs:
         assigned = {} if model is None or model.shared is None else model.shared.default_addresses
         devices = with_default_subnets(devices, wiring, network.subnet, assigned)
@@ -149,7 +152,7 @@ def plan_network(
         links = tuple((replace(link, up=False) if link in loops else link, loc) for link, loc in links)
     planned: list[PlanSwitch] = []
     configured: dict[str, ByProtocol[SwitchConfiguration]] = {}
-    ports_of = _ports(devices, hosts, links, wiring)
+    ports_of = ports_of_switches(devices, hosts, links, wiring)
     resolver = _PortResolver(ports_of, names, errors)
     for device, written in devices.switches:
         profile = _profile(device, written.profile, own, errors)
@@ -195,7 +198,8 @@ def uses_port_model(network: Network) -> bool:
 
     This is the case if the network has named ports, VLAN tags or VLAN states.
     """
-    for switch in (*network.switches.values(), *network.bridges.values()):
+    switches = [switch for _, _, switch in network.switch_entries()]
+    for switch in switches:
         vlans = (switch.vlans or {}).values()
         if switch.ports or switch.mlag_peer or not switch.vlan_aware:
             return True
@@ -210,40 +214,8 @@ def uses_port_model(network: Network) -> bool:
         *hosts,
         *(nic for host in hosts for nic in (host.nics or {}).values()),
     ]
-    bonds = [
-        getattr(each, "bond", None)
-        for each in (*interfaces, *network.switches.values(), *network.bridges.values())
-    ]
+    bonds = [getattr(each, "bond", None) for each in (*interfaces, *switches)]
     return any(each.tagged for each in interfaces) or any(bond.port for bond in bonds if bond is not None)
-
-
-def _wire(
-    network: Network,
-    names: Names,
-    devices: NumberedDevices,
-    errors: ErrorCollector,
-    model: PortModel | None,
-) -> NetworkWiring:
-    if model is None:
-        places, links, bonds = assign_ports(network, names, devices, errors)
-        return NetworkWiring(places=places, links=list(links), bonds=list(bonds))
-    return wire_ports(model, devices, network.mtu, errors)
-
-
-def _ports(
-    devices: NumberedDevices,
-    hosts: tuple[PlanHost, ...],
-    links: tuple[tuple[PlanLink, Loc], ...],
-    wiring: NetworkWiring,
-) -> dict[str, tuple[Port, ...]]:
-    """Return the connected ports of each broadcast domain, with the settings of named ports."""
-    found = ports_of_switches(devices, hosts, links, tuple(wiring.bonds), wiring.live_ports)
-    if not wiring.port_fields:
-        return found
-    return {
-        name: tuple(replace(port, **wiring.port_fields[name, port.name]) for port in ports)
-        for name, ports in found.items()
-    }
 
 
 def _aggregates(

@@ -168,9 +168,7 @@ def _offset_address(address: IPv4Address, steps: int) -> IPv4Address:
 
 def _switches(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[NumberedDevice, Switch], ...]:
     found: list[tuple[NumberedDevice, Switch]] = []
-    written = [("switches", name, switch) for name, switch in network.switches.items()]
-    written += [("bridges", name, bridge) for name, bridge in network.bridges.items()]
-    for section, written_name, switch in written:
+    for section, written_name, switch in network.switch_entries():
         for index, name in enumerate(device_names(written_name, switch.count)):
             vlans = names.vlans.get(name, ())
             for vlan in vlans or (None,):

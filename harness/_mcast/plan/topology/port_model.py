@@ -113,27 +113,24 @@ def _read_switches(
     errors: ErrorCollector,
     with_vlans: Collection[str],
 ) -> Iterator[tuple[str, Chassis]]:
-    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
-        for entry, written in entries.items():
-            loc = ("network", section, entry)
-            profile = _profile(written.profile, own)
-            for number, vlan in (written.vlans or {}).items():
-                if vlan.private is not None and vlan.model_fields_set & SwitchSettings.model_fields.keys():
-                    reason = (
-                        f"the multicast settings of the primary VLAN {vlan.private.primary} apply instead"
-                    )
-                    errors.assume((*loc, "vlans", str(number)), AssumptionCode.MULTICAST_SETTING, reason)
-            for name in names.several[entry] if written.count else (entry,):
-                chassis = Chassis(
-                    name=name,
-                    written=written,
-                    loc=loc,
-                    is_linux=profile is not None and profile.data_plane is DataPlane.LINUX_BRIDGE,
-                    queries_by_default=profile is not None and bool(profile.querier),
-                    scenario_line=errors.scenario_line,
-                    needs_vlans=entry in with_vlans,
-                )
-                yield name, chassis
+    for section, entry, written in network.switch_entries():
+        loc = ("network", section, entry)
+        profile = _profile(written.profile, own)
+        for number, vlan in (written.vlans or {}).items():
+            if vlan.private is not None and vlan.model_fields_set & SwitchSettings.model_fields.keys():
+                reason = f"the multicast settings of the primary VLAN {vlan.private.primary} apply instead"
+                errors.assume((*loc, "vlans", str(number)), AssumptionCode.MULTICAST_SETTING, reason)
+        for name in names.several[entry] if written.count else (entry,):
+            chassis = Chassis(
+                name=name,
+                written=written,
+                loc=loc,
+                is_linux=profile is not None and profile.data_plane is DataPlane.LINUX_BRIDGE,
+                queries_by_default=profile is not None and bool(profile.querier),
+                scenario_line=errors.scenario_line,
+                needs_vlans=entry in with_vlans,
+            )
+            yield name, chassis
 
 
 def _profile(name: str, own: Mapping[str, Profile]) -> Profile | None:

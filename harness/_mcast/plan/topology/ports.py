@@ -4,7 +4,7 @@ The ports of each switch are numbered in file order: first nodes, then routers, 
 """
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
 from _mcast.scenario.sections.network import Network
@@ -64,11 +64,8 @@ class NetworkWiring:
 
 def assign_ports(
     network: Network, names: Names, devices: NumberedDevices, errors: ErrorCollector
-) -> tuple[dict[str, Place], tuple[tuple[PlanLink, Loc], ...], tuple[PlannedBond, ...]]:
-    """Assign switch ports to all hosts and links.
-
-    Return a mapping from host name to switch port, the links between switches, and the bonds.
-    """
+) -> NetworkWiring:
+    """Assign switch ports to all hosts and links."""
     requests, links = _requests(network, names, devices, errors)
     numbers = number_ports(requests, errors)
     places = {
@@ -78,29 +75,28 @@ def assign_ports(
     mtus = {device.name: device.mtu for device, _ in devices.switches}
     found = [planned_bond(device, node.bond, places, mtus, node.port_mtu) for device, node in devices.nodes]
     found += [planned_bond(device, switch.bond, places, mtus) for device, switch in devices.switches]
-    bonds = tuple(bond for bond in found if bond is not None)
+    bonds = [bond for bond in found if bond is not None]
     places.update((bond.host, (bond.device.name, HOST_PORT)) for bond in bonds if bond.stem is None)
-    return places, _links(links, requests, numbers, mtus), bonds
+    return NetworkWiring(places=places, links=_links(links, requests, numbers, mtus), bonds=bonds)
 
 
 def ports_of_switches(
     devices: NumberedDevices,
     hosts: tuple[PlanHost, ...],
     links: tuple[tuple[PlanLink, Loc], ...],
-    bonds: tuple[PlannedBond, ...],
-    live_ports: Iterable[LivePort] = (),
+    wiring: NetworkWiring,
 ) -> dict[str, tuple[Port, ...]]:
-    """Return the connected ports of each switch, sorted by number."""
+    """Return the connected ports of each switch, sorted by number and with the settings of named ports."""
     plugs = _plugs(hosts, links)
-    for bond, link in ((planned, link) for planned in bonds for link in planned.links):
+    for bond, link in ((planned, link) for planned in wiring.bonds for link in planned.links):
         # The first reports are withheld from nodes, but a bridge behind a bond has to learn from them.
         kind = PeerKind.NODE if bond.stem is None else PeerKind.SWITCH
         plug = _Plug(port=link.b[1], peer=link.a, kind=kind, mtu=link.b_mtu, up=link.up)
         plugs.setdefault(link.b[0], []).append(plug)
-    for stem in (bond.stem for bond in bonds if bond.stem is not None):
+    for stem in (bond.stem for bond in wiring.bonds if bond.stem is not None):
         plug = _Plug(port=stem.a[1], peer=stem.b, kind=PeerKind.SWITCH, mtu=stem.mtu, up=True)
         plugs.setdefault(stem.a[0], []).append(plug)
-    for live in live_ports:
+    for live in wiring.live_ports:
         for vlan in live.vlans:
             present = plugs.setdefault(vlan.switch, [])
             if all(plug.port != vlan.port for plug in present):
@@ -108,7 +104,13 @@ def ports_of_switches(
                 present.append(_Plug(port=vlan.port, peer=peer, kind=PeerKind.NODE, mtu=None, up=True))
     mtus = {device.name: node.port_mtu for device, node in devices.nodes}
     mtus |= {device.name: router.port_mtu for device, router in devices.routers}
-    return {device.name: _ports(device, plugs.get(device.name, ()), mtus) for device, _ in devices.switches}
+    found = {device.name: _ports(device, plugs.get(device.name, ()), mtus) for device, _ in devices.switches}
+    if not wiring.port_fields:
+        return found
+    return {
+        name: tuple(replace(port, **wiring.port_fields[name, port.name]) for port in ports)
+        for name, ports in found.items()
+    }
 
 
 def _requests(
@@ -219,7 +221,7 @@ def _request(
 
 def _links(
     links: tuple[Link, ...], requests: tuple[PortRequest, ...], numbers: tuple[int, ...], mtus: dict[str, int]
-) -> tuple[tuple[PlanLink, Loc], ...]:
+) -> list[tuple[PlanLink, Loc]]:
     """Plan one logical link for each VLAN of each physical link.
 
     The last items of ``requests`` must be the port requests for these links, two per link.
@@ -234,7 +236,7 @@ def _links(
             least = min(mtus.get(a[0], 1500), mtus.get(b[0], 1500))
             mtu, b_mtu = link.mtu or (least, least)
             planned.append((PlanLink(a=a, b=b, mtu=mtu, b_mtu=b_mtu, up=link.up), link.loc))
-    return tuple(planned)
+    return planned
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

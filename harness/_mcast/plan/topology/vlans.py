@@ -23,8 +23,8 @@ def describe_vlans(switch: str, names: Names) -> str:
     vlans = names.vlans.get(switch, ())
     if not vlans:
         return f"{switch} has no VLANs"
-    *most, last = (str(vlan) for vlan in vlans)
-    return f"{switch} has VLANs {', '.join(most)} and {last}" if most else f"{switch} has only VLAN {last}"
+    numbers = join_names([str(vlan) for vlan in vlans])
+    return f"{switch} has VLANs {numbers}" if len(vlans) > 1 else f"{switch} has only VLAN {numbers}"
 
 
 def settings_of(switch: Switch, vlan: int | None, loc: Loc) -> tuple[tuple[SwitchSettings, Loc], ...]:

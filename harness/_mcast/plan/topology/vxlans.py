@@ -19,6 +19,7 @@ from ..types.actions import Action, ActionKind
 from ..types.devices import PeerKind, PlanSwitch
 from ..types.overlays import HEADERS, PlanVxlan
 from ..types.streams import Cast, PlanStream
+from .interfaces import list_node_interfaces
 
 _SMALLEST_MTU = 68
 _SWITCH_ACTIONS = frozenset(
@@ -44,10 +45,11 @@ def with_vxlans(variant: LoadedVariant) -> LoadedVariant:
         return variant
     errors = ErrorCollector(variant)
     names = read_names(network, errors)
+    host_mtus = {interface.name: interface.entry.mtu for interface in list_node_interfaces(network, names)}
     switches, links = dict(network.switches), list(network.links if isinstance(network.links, tuple) else ())
     for name, vxlan in network.vxlans.items():
         found = tuple(_endpoints(name, vxlan, names, errors))
-        mtus = [_mtu(network, names, host) for host, _ in found]
+        mtus = [host_mtus.get(host) or network.mtu for host, _ in found]
         mtu = min(mtus, default=network.mtu) - HEADERS[vxlan.group.version]
         switches[name] = Switch(profile="class-d", mtu=max(mtu, _SMALLEST_MTU))
         links += (Link(between=(bridge, name)) for _, bridge in found)
@@ -73,18 +75,6 @@ def _endpoints(name: str, vxlan: Vxlan, names: Names, errors: ErrorCollector) ->
             errors.add((*loc, host), message)
         else:
             yield from zip(hosts, bridges, strict=True)
-
-
-def _mtu(network: Network, names: Names, host: str) -> int:
-    """Return the MTU that the file specifies for a host's interface."""
-    for name, nodes in network.nodes.items():
-        for made in names.several.get(name, (name,)):
-            for nic, connected in (nodes.nics or {}).items():
-                if host == f"{made}.{nic}" or (host == made and nic == nodes.default_nic):
-                    return connected.mtu or network.mtu
-            if host == made:
-                return nodes.mtu or network.mtu
-    return network.mtu
 
 
 # --- the plan -----------------------------------------------------------------------------------------------
