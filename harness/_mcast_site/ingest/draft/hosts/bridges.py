@@ -10,12 +10,7 @@ from _mcast_site.model.devices import STANDARD_MTU, Bridge, Settings, State
 from ..model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from .uplinks import Uplink
 
-_SECONDS = {
-    "query_interval": "query_interval",
-    "max_response": "max_response",
-    "startup_interval": "startup_interval",
-    "other_querier_interval": "other_querier_interval",
-}
+_SECONDS = ("query_interval", "max_response", "startup_interval", "other_querier_interval")
 _COUNTS = {"startup_count": "startup_count", "igmp_version": "version"}
 
 
@@ -70,9 +65,7 @@ def bridge_settings(bridge: Bridge, address: str) -> dict[str, ScenarioValue]:
         querier: dict[str, ScenarioValue] = {}
         if bridge.settings.get("query_use_ifaddr") and address[:1].isdigit() and ":" not in address:
             querier["address"] = address
-        querier |= {
-            key: _seconds(bridge.settings, name) for name, key in _SECONDS.items() if name in bridge.settings
-        }
+        querier |= {name: _seconds(bridge.settings, name) for name in _SECONDS if name in bridge.settings}
         querier |= {key: bridge.settings[name] for name, key in _COUNTS.items() if name in bridge.settings}
         found["querier"] = querier or True
     return found

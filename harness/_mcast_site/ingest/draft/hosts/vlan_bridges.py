@@ -282,7 +282,7 @@ def _lines(path: HostPath, bridge: Bridge, uplink: str, port: _Entry) -> _Entry:
     With ifupdown2, a port inherits the VLANs of its bridge, so the bridge's lines may be cited.
     """
     patterns = {
-        "port": rf"\b(?:{'|'.join(('ports', 'interfaces', 'addif', 'master', 'controller', 'bridge ?='))})",
+        "port": r"\b(?:ports|interfaces|addif|master|controller|bridge ?=)",
         "vlans": r"vids\b|bridge.trunk|\bvlans? ?[=:]|_VLANS|vlan add",
         "native": r"pvid",
         "vlan": r"bridge.access|pvid|vlan.?(?:aware|filtering)",

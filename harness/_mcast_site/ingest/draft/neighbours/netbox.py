@@ -151,11 +151,11 @@ def _json_cables(text: str, source: str, found: Evidence) -> Iterator[_Cable]:
         start = max(offset, text.find(f'"{text_of(entry, "url")}"', offset))
         offset, line = start, line + text.count("\n", offset, start)
         if "connected_endpoints" in entry:
-            far_ends = records(entry["connected_endpoints"])
-            kind = text_of(entry, "connected_endpoints_type")
-            ends = [_termination(end, kind) for end in (entry, *far_ends)] if far_ends else []
-            is_planned = entry.get("connected_endpoints_reachable") is False
-            yield from [(line, "planned" if is_planned else "connected", ends)] if ends else []
+            if far_ends := records(entry["connected_endpoints"]):
+                kind = text_of(entry, "connected_endpoints_type")
+                ends = [_termination(end, kind) for end in (entry, *far_ends)]
+                is_planned = entry.get("connected_endpoints_reachable") is False
+                yield line, "planned" if is_planned else "connected", ends
             continue
         ends = []
         for side in "ab":
