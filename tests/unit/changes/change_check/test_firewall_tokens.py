@@ -7,7 +7,8 @@ import pytest
 from _mcast.net.protocols.firewall import packet_sets
 from _mcast.net.protocols.firewall.outcomes import outcome
 from _mcast.net.protocols.firewall.packet import Packet
-from _mcast.net.protocols.firewall.pasted import iptables_ruleset
+from _mcast.net.protocols.firewall.pasted import iptables_tables
+from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast_site.changes.change_check.hosts.firewall_lines import firewall_findings
 from _mcast_site.changes.change_check.line_diff import Unverified
 from _mcast_site.changes.change_check.losses import ConnectivityLoss
@@ -157,6 +158,8 @@ def test_reaching_a_limit_is_unverified_and_names_the_size(monkeypatch, has_clus
 
 @pytest.mark.parametrize("name", ["cluster_netblock", "nodes"])
 def test_name_of_an_ip_set_decides_nothing(name):
-    ruleset = iptables_ruleset("iptables", iptables(f"-m set --match-set {name} src -j ACCEPT").split("\n"))
+    ruleset = Ruleset(
+        iptables_tables("iptables", iptables(f"-m set --match-set {name} src -j ACCEPT").split("\n"))
+    )
     packet = Packet(protocol=17, source=ip_address("10.0.0.2"), destination=ip_address("10.0.0.3"))
     assert outcome(ruleset, packet).passes is None

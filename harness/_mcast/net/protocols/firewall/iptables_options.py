@@ -73,18 +73,9 @@ _IMPLICIT[ICMPV6] = "icmp6"
 _NEEDED_PROTOCOLS = {name: {protocol} for protocol, name in _IMPLICIT.items()}
 _NEEDED_PROTOCOLS |= {"icmpv6": {ICMPV6}, "multiport": {TCP, UDP, 33, 132, 136}, "tcpmss": {TCP}}
 _ONLY_VERSION = {"icmp": 4, "ttl": 4, "icmp6": 6, "icmpv6": 6, "hl": 6, "rt": 6, "frag": 6}
-_RULE_OPTIONS = {
-    "-p": "-p",
-    "-s": "-s",
-    "-d": "-d",
-    "-i": "-i",
-    "-o": "-o",
-    "-f": "-f",
-    "-j": "-j",
-    "-g": "-j",
-}
-"""The options that a rule may have only once. -g counts as -j."""
 _NEGATABLE = frozenset({"-p", "-s", "-d", "-i", "-o", "-f"})
+_RULE_OPTIONS = _NEGATABLE | {"-j", "-g"}
+"""The options that a rule may have only once. -g counts as -j."""
 _PROTOCOL_NAMES = PROTOCOLS | {"all": 0}
 _MAX_INTERFACE_NAME = 15
 
@@ -260,9 +251,10 @@ class _Reader:
         if self._negated and option not in _NEGATABLE:
             self._reject(f"option {option} cannot be negated")
         if option in _RULE_OPTIONS:
-            if _RULE_OPTIONS[option] in self._given:
+            counted = "-j" if option == "-g" else option
+            if counted in self._given:
                 self._reject(f"option {option} is specified twice")
-            self._given.add(_RULE_OPTIONS[option])
+            self._given.add(counted)
         following = tuple(self._words)
         match option:
             case "-t":

@@ -103,9 +103,8 @@ class Selector:
     def range(self, word: str) -> Range:
         """Parse a token into an inclusive numeric range."""
         assert self.ranges is not None
-        if (
-            word.startswith("-") or word.endswith("-") or _NETMASK.search(word)
-        ):  # only iptables has these forms
+        # Only iptables has these forms.
+        if word.startswith("-") or word.endswith("-") or _NETMASK.search(word):
             raise ValueError(word)
         if self.field is not Field.PROTOCOL and _CAPITALISED.fullmatch(unquoted(word)):
             raise ValueError(word)

@@ -26,7 +26,6 @@ from .rules import (
     UnsupportedRuleError,
     loops,
 )
-from .ruleset import Ruleset
 
 
 class Problem(NamedTuple):
@@ -70,13 +69,8 @@ def parse_rules(tool: str, lines: Iterable[str]) -> ParsedRules:
     return parsed._replace(problems=list(dict.fromkeys(parsed.problems)))
 
 
-def iptables_ruleset(tool: str, lines: Iterable[str]) -> Ruleset:
-    """Parse ``iptables -S`` or ``iptables-save`` output. ``tool`` is iptables or ip6tables."""
-    return Ruleset(iptables_tables(tool, lines))
-
-
 def iptables_tables(tool: str, lines: Iterable[str]) -> Tables:
-    """Like ``iptables_ruleset``, but return the tables."""
+    """Parse ``iptables -S`` or ``iptables-save`` output. ``tool`` is iptables or ip6tables."""
     return parse_rules(tool, lines).tables
 
 

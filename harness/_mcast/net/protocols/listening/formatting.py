@@ -174,10 +174,8 @@ def is_routine(event: Event) -> bool:
 def progress(listener: Listener, listened_s: float, left_s: float) -> str:
     """Format a one-line progress message."""
     queries, groups, streams = listener.counts()
-    counts = ", ".join(
-        f"{number} {name if number == 1 else f'{name[:-1]}ies' if name.endswith('y') else f'{name}s'}"
-        for number, name in ((queries, "query"), (groups, "reported group"), (streams, "stream"))
-    )
+    asked = "1 query" if queries == 1 else f"{queries} queries"
+    counts = f"{asked}, {count(groups, 'reported group')}, {count(streams, 'stream')}"
     return f"listened for {listened_s:.0f} s, {max(left_s, 0):.0f} s left: {counts}"
 
 

@@ -49,14 +49,13 @@ class Queriers:
     def __init__(self, dialect: Dialect, vlans: Vlans, began_s: float) -> None:
         self._dialect, self._vlans = dialect, vlans
         self._queriers: BoundedTable[Address, _Querier] = BoundedTable(MAX_QUERIERS)
-        self._robustness, self._query_interval_s, self._max_response_s = (
-            ROBUSTNESS,
-            QUERY_INTERVAL_S,
-            MAX_RESPONSE_S,
-        )
+        self._robustness = ROBUSTNESS
+        self._query_interval_s = QUERY_INTERVAL_S
+        self._max_response_s = MAX_RESPONSE_S
         self._election = Election(interval_s=self.other_querier_s, zero_address_wins=False)
         self._began_s = began_s
-        self._last_s: float | None = None
+        self.last_s: float | None = None
+        """The time of the last general query that hosts would accept."""
         self._timeout_at_s: float | None = began_s + self.other_querier_s
         self._longest_silence_s = 0.0
         self.general = 0
@@ -70,11 +69,6 @@ class Queriers:
     def membership_s(self) -> float:
         """Group Membership Interval (RFC 9776 section 8.4)."""
         return self._robustness * self._query_interval_s + self._max_response_s
-
-    @property
-    def last_s(self) -> float | None:
-        """The time of the last general query that hosts would accept."""
-        return self._last_s
 
     @property
     def untracked(self) -> int:
@@ -123,8 +117,7 @@ class Queriers:
 
     def next_deadline(self) -> float | None:
         """Return the time of the next querier timeout."""
-        times = (self._timeout_at_s, self._election.next_deadline())
-        return earliest(*times)
+        return earliest(self._timeout_at_s, self._election.next_deadline())
 
     def queriers(self) -> tuple[QuerierSummary, ...]:
         """Return all observed queriers in the order of their first queries."""
@@ -135,7 +128,7 @@ class Queriers:
 
         The periods before the first query and after the last query are included.
         """
-        return max(self._longest_silence_s, now - (self._began_s if self._last_s is None else self._last_s))
+        return max(self._longest_silence_s, now - (self._began_s if self.last_s is None else self.last_s))
 
     # --- helpers --------------------------------------------------------------------------------------------
 
@@ -149,7 +142,7 @@ class Queriers:
                     dialect=self._dialect,
                     vlans=self._vlans,
                     for_s=self.other_querier_s,
-                    last_s=self._last_s,
+                    last_s=self.last_s,
                 )
             )
         before = self._elected
@@ -187,14 +180,14 @@ class Queriers:
         None.
         """
         self.general += 1
-        gap_s = now - (self._began_s if self._last_s is None else self._last_s)
+        gap_s = now - (self._began_s if self.last_s is None else self.last_s)
         self._longest_silence_s = max(self._longest_silence_s, gap_s)
         silence_s = gap_s if self._timeout_at_s is None else None
         self._robustness = query.robustness or ROBUSTNESS
         self._query_interval_s = query.query_interval_s or QUERY_INTERVAL_S
         self._max_response_s = query.max_response_s
         self._election.interval_s = self.other_querier_s
-        self._last_s = now
+        self.last_s = now
         self._timeout_at_s = now + self.other_querier_s
         return silence_s
 

@@ -121,14 +121,13 @@ class Server:
             return ()
         if self.finishing or message.version != omping.VERSION:
             return self._stop(remote, datagram)
-        info = SERVER_INFO if Option.SERVER_INFO in message.requested else None
         if not any(prefix.covers(self._group) for prefix in message.prefixes):
             offered = Prefix(address=self._group, length=self._group.max_prefixlen)
-            return self._respond(remote, datagram, message, info=info, prefixes=(offered,))
+            return self._respond(remote, datagram, message, prefixes=(offered,))
         if now - remote.last_init_s < INIT_EVERY_S:
             return ()
         session = self._pid + self._rng.randbytes(omping.SESSION_BYTES - len(self._pid))
-        effects = self._respond(remote, datagram, message, info=info, group=self._group, session=session)
+        effects = self._respond(remote, datagram, message, group=self._group, session=session)
         if effects:
             remote.last_init_s, remote.own_session = now, session
         return effects
@@ -138,8 +137,7 @@ class Server:
             message = omping.parse(datagram.payload)
         except Malformed:
             return ()
-        info = SERVER_INFO if Option.SERVER_INFO in message.requested else None
-        return self._respond(remote, datagram, message, info=info)
+        return self._respond(remote, datagram, message)
 
     @staticmethod
     def _respond(
@@ -147,7 +145,6 @@ class Server:
         datagram: IncomingDatagram,
         message: Message,
         *,
-        info: bytes | None,
         group: Address | None = None,
         session: bytes | None = None,
         prefixes: tuple[Prefix, ...] = (),
@@ -162,7 +159,7 @@ class Server:
                 client_id=message.client_id,
                 sequence=message.sequence,
                 group=group,
-                server_info=info,
+                server_info=SERVER_INFO if Option.SERVER_INFO in message.requested else None,
                 prefixes=prefixes,
                 session=session,
             )

@@ -116,12 +116,11 @@ def _statistics(remote: Remote, cast: AnswerCast, tally: AnswerCounters) -> str:
     sent, received, trips = remote.sent, tally.received, tally.trips
     times = (0.0,) * 4
     if trips.count:
-        times = (trips.least_s, trips.mean_s, trips.most_s, trips.deviation_s(sample=True))
+        times = (trips.least_s, trips.mean_s, trips.most_s, trips.deviation_s())
     duplicates = f"+{tally.duplicates}" if tally.duplicates else ""
     text = f"{cast.value:>9}, xmt/rcv/%loss = {sent}/{received}{duplicates}/{loss_percent(sent, received)}%"
     if cast is not AnswerCast.UNICAST and tally.first is not None and tally.first > 1:
-        since = loss_percent(max(0, sent - tally.first + 1), received)
-        text += f" (seq>={tally.first} {since}%)"
+        text += f" (seq>={tally.first} {_loss_so_far(remote, cast)}%)"
     return f"{text}, min/avg/max/std-dev = {'/'.join(f'{time_s * _MS:.3f}' for time_s in times)}"
 
 

@@ -9,7 +9,7 @@ original sends it to any address with the right suffix.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from _mcast.net.wire import ssmping
 from _mcast.net.wire.membership import Address
@@ -28,7 +28,7 @@ _ANSWERS = 2
 """The number of answers that ssmpingd sends per request: one to the client and one to the group."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class ServerCounters:
     """The traffic counters of ssmpingd: requests, and payload bytes received and sent.
 
@@ -89,7 +89,9 @@ class SsmpingServer:
             effects.append(Transmit(payload=answer, to=to, source=datagram.to))
         else:
             effects.append(OutputLine(text=f"received request with invalid group address {group}"))
-        self._count(request, answer, sum(isinstance(effect, Transmit) for effect in effects))
+        self.served.requests += 1
+        self.served.received_bytes += len(request)
+        self.served.sent_bytes += len(answer) * sum(isinstance(effect, Transmit) for effect in effects)
         return effects
 
     def _grant(
@@ -102,21 +104,11 @@ class SsmpingServer:
         length = wishes.reply_bytes(request_bytes)
         if length <= request_bytes:
             return wishes
-        served = self.served
         if not self._config.rationed or self._limiter.take(client, _ANSWERS * length, now):
-            self.served = replace(served, longer=served.longer + 1)
+            self.served.longer += 1
             return wishes
-        self.served = replace(served, withheld=served.withheld + 1)
+        self.served.withheld += 1
         return RequestOptions(group=wishes.group)
-
-    def _count(self, request: bytes, answer: bytes, answers: int) -> None:
-        served = self.served
-        self.served = replace(
-            served,
-            requests=served.requests + 1,
-            received_bytes=served.received_bytes + len(request),
-            sent_bytes=served.sent_bytes + answers * len(answer),
-        )
 
     def refused(self, error: int, now: float) -> Iterable[Effect]:
         """Print a socket error."""

@@ -68,14 +68,11 @@ class QNetd:
         kind, client = segment.message.kind, self._clients.get(segment.node)
         if client is None or client.connection.number != segment.connection:
             connection = Connection(segment.node, segment.connection)
-            if (
-                client is not None or kind is not QuorumMessageType.HELLO
-            ):  # a node can have only one connection
-                return (
-                    ()
-                    if kind is QuorumMessageType.CLOSE
-                    else [Transmit(payload=connection.close(), to=datagram.sender)]
-                )
+            # A node can have only one connection.
+            if client is not None or kind is not QuorumMessageType.HELLO:
+                if kind is QuorumMessageType.CLOSE:
+                    return ()
+                return [Transmit(payload=connection.close(), to=datagram.sender)]
             client = Client(node=segment.node, endpoint=datagram.sender, connection=connection, heard_s=now)
             self._clients[segment.node] = client
         if kind is QuorumMessageType.CLOSE:

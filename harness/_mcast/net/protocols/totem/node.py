@@ -102,7 +102,8 @@ class TotemNode:
         self._gather = Gather(node, config.id_of)
         self._flow = FlowControl(config)
         self._log = MessageLog()
-        self._delivered_up_to = 0
+        self.delivered_up_to = 0
+        """The sequence number of the last message of the current ring that the node has delivered."""
         self._recovery: Recovery | None = None
         self._commit: CommitToken | None = None
         self._next = node
@@ -147,7 +148,13 @@ class TotemNode:
 
     def leave(self, now: float) -> list[Effect]:
         """Announce that the node is leaving, as corosync does when it is stopped."""
-        self._announce_leave()
+        nodes = frozenset(self._gather.nodes - {self.node})
+        failed = frozenset(self._gather.failed | {self.node})
+        goodbye = Join(
+            sender=self.node, nodes=nodes, failed=failed, ring_sequence=self.ring.sequence, leaving=True
+        )
+        self._timers.clear()
+        self._effects.append(SendToAll(message=goodbye))
         return self._take_effects(now)
 
     def interface_changed(self, now: float) -> list[Effect]:
@@ -162,7 +169,10 @@ class TotemNode:
 
     def tick(self, now: float) -> list[Effect]:
         """Process expired timers."""
-        self._expire(now)
+        for timer in sorted(self._timers, key=lambda timer_kind: self._timers[timer_kind]):
+            if self._timers.get(timer, now + 1) <= now:
+                del self._timers[timer]
+                self._on_timer(timer, now)
         return self._take_effects(now)
 
     def next_deadline(self) -> float | None:
@@ -179,12 +189,7 @@ class TotemNode:
             or not isinstance(self._token, Token)
         ):
             return False
-        return self._token.sequence <= self._delivered_up_to == self._log.highest
-
-    @property
-    def delivered_up_to(self) -> int:
-        """The sequence number of the last message of the current ring that the node has delivered."""
-        return self._delivered_up_to
+        return self._token.sequence <= self.delivered_up_to == self._log.highest
 
     @property
     def keeps_token(self) -> bool:
@@ -234,12 +239,6 @@ class TotemNode:
             case _:
                 assert_never(message)
 
-    def _expire(self, now: float) -> None:
-        for timer in sorted(self._timers, key=lambda timer_kind: self._timers[timer_kind]):
-            if self._timers.get(timer, now + 1) <= now:
-                del self._timers[timer]
-                self._on_timer(timer, now)
-
     def _on_timer(self, timer: _Timer, now: float) -> None:
         match timer:
             case _Timer.JOIN:
@@ -283,15 +282,6 @@ class TotemNode:
         wanted, failed = frozenset(self._gather.nodes), frozenset(self._gather.failed)
         self._to_all(Join(sender=self.node, nodes=wanted, failed=failed, ring_sequence=self.ring.sequence))
         self._timers[_Timer.JOIN] = now + self._config.join_s
-
-    def _announce_leave(self) -> None:
-        nodes = frozenset(self._gather.nodes - {self.node})
-        failed = frozenset(self._gather.failed | {self.node})
-        goodbye = Join(
-            sender=self.node, nodes=nodes, failed=failed, ring_sequence=self.ring.sequence, leaving=True
-        )
-        self._timers.clear()
-        self._effects.append(SendToAll(message=goodbye))
 
     def _consensus_expired(self, now: float) -> None:
         if self._gather.is_agreed:  # only the representative's commit token is missing
@@ -389,7 +379,7 @@ class TotemNode:
         at = token.nodes.index(self.node)
         self._next = token.nodes[(at + 1) % len(token.nodes)]
         self._flow.reset()
-        self._commit = add_old_state(token, self._old_ring, self._log, self._delivered_up_to)
+        self._commit = add_old_state(token, self._old_ring, self._log, self.delivered_up_to)
         self._timers = {}
         self._pass_commit_token(self._commit, now)
 
@@ -439,8 +429,8 @@ class TotemNode:
         self.members = members
         self._gather.restart(members)
         self._log = recovery.log
-        self._delivered_up_to = self._log.complete_up_to
-        self._log.release(self._delivered_up_to)
+        self.delivered_up_to = self._log.complete_up_to
+        self._log.release(self.delivered_up_to)
         self._old_ring = self.ring
         self._recovery = None
         self.is_paused = self._synchronises
@@ -459,7 +449,7 @@ class TotemNode:
         token = received.copy()
         self._count_visit(token, now)
         if self._recovery is None:
-            log.release(min(token.all_received_up_to, self._repair.last_received, self._delivered_up_to))
+            log.release(min(token.all_received_up_to, self._repair.last_received, self.delivered_up_to))
         if token.retransmit:
             self._effects.append(RetransmitRequested())
         allowed = self._flow.allowed(token, self._backlog())
@@ -549,11 +539,11 @@ class TotemNode:
 
         If ``of`` is given, skip missing messages and deliver only the messages from the nodes in ``of``.
         """
-        while self._delivered_up_to < up_to:
-            message = self._log.get(self._delivered_up_to + 1)
+        while self.delivered_up_to < up_to:
+            message = self._log.get(self.delivered_up_to + 1)
             if message is None and of is None:
                 return
-            self._delivered_up_to += 1
+            self.delivered_up_to += 1
             if message is not None and (of is None or message.sender in of):
                 self._effects.append(Delivered(sender=message.sender, data=message.data))
 

@@ -129,7 +129,3 @@ class Assembler:
             self._parts[sender] = parts[-1]
             return parts[:-1]
         return parts
-
-    def add(self, sender: int, packet: bytes) -> bytes | None:
-        """Like ``unpack``, but return only the first complete message, or None if there is none."""
-        return next(iter(self.unpack(sender, packet)), None)

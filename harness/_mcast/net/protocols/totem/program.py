@@ -16,15 +16,7 @@ from _mcast.net.wire import totem
 from _mcast.net.wire.malformed import Malformed
 from _mcast.net.wire.membership import Address
 from _mcast.net.wire.quorum import NODE_INFO_PREFIX
-from ..probes.program import (
-    Effect,
-    Event,
-    IncomingDatagram,
-    JoinRequest,
-    LeaveRequest,
-    ProbeExited,
-    SocketSpec,
-)
+from ..probes.program import Effect, Event, IncomingDatagram, JoinRequest, LeaveRequest, ProbeExited
 from ..quorum.layer import QuorumLayer
 from . import effects as ring
 from .application import Application
@@ -151,7 +143,8 @@ class ClusterProgram:
         self._quorum_due_s = self._leaves_s = math.inf
         self._has_quorum_input = False
         sockets = self.transport.sockets
-        self._sockets = sockets if quorum is None else quorum.with_socket(sockets)
+        self.sockets = sockets if quorum is None else quorum.with_socket(sockets)
+        """The sockets that the transport and the quorum device need."""
         self.application = Application(
             config.nodes,
             own,
@@ -176,11 +169,6 @@ class ClusterProgram:
         self._transport_changes = 0
         self._is_in_ring = False
         self._ended = False
-
-    @property
-    def sockets(self) -> SocketSpec:
-        """The sockets that the transport and the quorum device need."""
-        return self._sockets
 
     # --- driver interface -----------------------------------------------------------------------------------
 

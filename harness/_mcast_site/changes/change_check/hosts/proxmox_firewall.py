@@ -17,7 +17,7 @@ from _mcast.assumptions import AssumptionCode
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
 from _mcast.config.corosync_flows import link_flows, link_port
 from _mcast.net.protocols.firewall.packet import UDP, Direction, Packet
-from _mcast.net.protocols.firewall.pasted import iptables_ruleset
+from _mcast.net.protocols.firewall.pasted import iptables_tables
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 from _mcast.net.wire.membership import Address
 from _mcast_site.ingest.configs.linux.compiled_rules import TOOLS, CompiledFirewall, CompiledRule
@@ -106,7 +106,7 @@ class _Firewall(CompiledFirewall):
             for rule in rules:
                 if rule.is_known:
                     rules_by_text.setdefault(rule.text(for_cluster=True), rule)
-            rulesets[version] = iptables_ruleset(TOOLS[version], rules_by_text), rules_by_text
+            rulesets[version] = Ruleset(iptables_tables(TOOLS[version], rules_by_text)), rules_by_text
         return rulesets
 
     def decide(self, direction: Direction, packet: Packet) -> tuple[bool | None, CompiledRule | None]:

@@ -12,7 +12,7 @@ from _mcast.net.protocols.firewall.host import HostFirewall, problems
 from _mcast.net.protocols.firewall.outcomes import exact_verdict, outcome
 from _mcast.net.protocols.firewall.packet import Direction, Packet
 from _mcast.net.protocols.firewall.packet_state import FlowContext
-from _mcast.net.protocols.firewall.pasted import iptables_ruleset, nft_tables
+from _mcast.net.protocols.firewall.pasted import iptables_tables, nft_tables
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
 
@@ -87,7 +87,7 @@ def test_supported_rules_give_same_outcome_as_kernel(rules, policy):
     command = Saved("\n".join([*lines, "COMMIT\n"]))
     assert problems((command,)) == ()
     made = HostFirewall.of((command,))
-    pasted = iptables_ruleset("iptables", lines)
+    pasted = Ruleset(iptables_tables("iptables", lines))
     for packet in (QUERY, DATAGRAM):
         assert outcome(pasted, packet).passes is made.evaluate(Direction.IN, packet).passes
 
@@ -111,7 +111,7 @@ def test_supported_rules_give_same_outcome_as_kernel(rules, policy):
     ],
 )
 def test_unsupported_match_makes_outcome_unknown_only_if_decisive(rules, passes):
-    assert outcome(iptables_ruleset("iptables", ["-P INPUT DROP", *rules]), QUERY).passes is passes
+    assert outcome(Ruleset(iptables_tables("iptables", ["-P INPUT DROP", *rules])), QUERY).passes is passes
 
 
 @pytest.mark.parametrize(
@@ -137,7 +137,7 @@ def test_nft_rules_determine_outcome(rule, passes):
 )
 def test_only_masquerading_leaves_the_source_of_own_packets_unchanged(target):
     def verdict(action):
-        ruleset = iptables_ruleset("iptables", ["*nat", f"-A POSTROUTING -j {action}", "COMMIT"])
+        ruleset = Ruleset(iptables_tables("iptables", ["*nat", f"-A POSTROUTING -j {action}", "COMMIT"]))
         return exact_verdict(ruleset, QUERY, Direction.OUT, FlowContext())
 
     assert verdict("MASQUERADE").passes
@@ -146,7 +146,9 @@ def test_only_masquerading_leaves_the_source_of_own_packets_unchanged(target):
 
 
 def test_input_chain_of_a_router_sees_the_reassembled_datagram():
-    ruleset = iptables_ruleset("iptables", ["-P INPUT DROP", "-A INPUT -p udp --dport 5405 -j ACCEPT"])
+    ruleset = Ruleset(
+        iptables_tables("iptables", ["-P INPUT DROP", "-A INPUT -p udp --dport 5405 -j ACCEPT"])
+    )
     packet = udp_packet(DATAGRAM.source, DATAGRAM.destination, 5405, 1, (1500, 548))
     assert packet.fragments
     assert exact_verdict(ruleset, packet, Direction.IN, FlowContext()).passes

@@ -102,12 +102,12 @@ def test_long_messages_are_fragmented_and_reassembled():
     assert len(packets) == 6
     assert max(map(len, packets)) + totem.MULTICAST_HEADER + 28 == 1483  # as captured from corosync 3.1.7
     assembler = Assembler()
-    assert [assembler.add(1, packet) for packet in packets] == [None] * 5 + [data]
+    assert [assembler.unpack(1, packet) for packet in packets] == [()] * 5 + [(data,)]
 
 
 def test_fragments_without_first_fragment_are_discarded():
     packets = list(fragment(b"x" * 300, 100))
     assembler = Assembler()
-    assert [assembler.add(1, packet) for packet in packets[1:]] == [None, None]
-    assert assembler.add(1, b"") is None
-    assert [assembler.add(1, packet) for packet in fragment(b"next", 100)] == [b"next"]
+    assert [assembler.unpack(1, packet) for packet in packets[1:]] == [(), ()]
+    assert assembler.unpack(1, b"") == ()
+    assert [assembler.unpack(1, packet) for packet in fragment(b"next", 100)] == [(b"next",)]
