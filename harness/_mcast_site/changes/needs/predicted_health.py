@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import combinations
 
 from _mcast.config.cluster import ClusterConfig, Transport
-from _mcast.net.protocols.firewall.packet import TCP, ConntrackState, Direction, Packet
+from _mcast.net.protocols.firewall.packet import TCP, ConntrackState, Direction
 from _mcast.net.wire.membership import Address
 from _mcast_site.health.comparison import DEVICE, PROGRESS, RING, Aspect, HealthPattern, Property
 from _mcast_site.health.symptom import Symptom, View
@@ -18,6 +18,7 @@ from .assessment import Assessment
 from .catalogue import QUORUM, corosync_connections, corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health
 from .membership import incompatibility
+from .packets import first_packet
 from .state import SiteState, cluster_nodes, is_same_config
 from .unknown_queriers import entry_vlans
 
@@ -218,14 +219,8 @@ def _passes_established(state: SiteState, connection: Connection) -> bool:
     arrival = state.hosts[connection.receiver].find(connection.destination)
     if hop is None or arrival is None:
         return False
-    packet = Packet(
-        protocol=connection.protocol,
-        source=connection.source or hop.source,
-        destination=connection.destination,
-        source_port=connection.source_port,
-        destination_port=connection.port,
-        state=ConntrackState.ESTABLISHED,
-    )
+    packet = first_packet(connection, connection.source or hop.source)
+    packet = replace(packet, destination=connection.destination, state=ConntrackState.ESTABLISHED)
     for host, direction, interface in (
         (connection.sender, Direction.OUT, hop.interface),
         (connection.receiver, Direction.IN, arrival.interface),
