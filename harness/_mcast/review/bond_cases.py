@@ -5,7 +5,7 @@ The planner decides how bonds react, so each other behaviour is planned again an
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from itertools import combinations
+from itertools import combinations, product
 
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.assumptions import Assumption
@@ -13,7 +13,16 @@ from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.errors import HarnessError
 from _mcast.plan.types.bonds import MERGED_SETTINGS
-from _mcast.plan.types.model import ActionKind, ExpectLoad, Plan
+from _mcast.plan.types.model import (
+    ActionKind,
+    Expectation,
+    ExpectDelivery,
+    ExpectHeal,
+    ExpectLoad,
+    ExpectMatrix,
+    ExpectStop,
+    Plan,
+)
 from _mcast.scenario.sections.bonds import MAX_MEMBER_LINKS, BondCase
 from _mcast.verdict.counterexamples import as_counterexample
 from .other_seeds import random_outcome
@@ -24,9 +33,15 @@ _POSITIONS = frozenset(range(MAX_MEMBER_LINKS))
 _LATE_LACP = BondCase(early_members=frozenset())
 _LACP_CONDITIONS = {
     BondCase(early_members=_POSITIONS): "LACP reacts sooner",
-    BondCase(early_members=_POSITIONS, recovers_late=True): "a recovered member rejoins later",
+    BondCase(early_members=_POSITIONS, late_sides=(0, 1)): "a recovered member rejoins later",
     _LATE_LACP: "LACP reacts later",
 }
+_HANDSHAKES = tuple(BondCase(early_members=_POSITIONS, late_sides=(side,)) for side in (0, 1))
+"""The cases that drop a repaired member's frames at all times at which its brief handshake can occur."""
+_HANDSHAKE_REASON = (
+    "this expectation fails if the two ends of a repaired LACP member do not resume at the same time; Linux "
+    "can drop its frames for about 0.3 s within 34 s of the repair, so allow some loss or narrow the window"
+)
 _OTHER_ORDER = "LACP removes the silent members in another order"
 _LACP_REASON = (
     "this expectation fails if {} ({}); Linux removes a silent member after 60 to 99 s, or after 2 to 3.3 s "
@@ -49,6 +64,9 @@ def find_failing_bond_cases(variations: Variations) -> Iterator[Assumption]:
         for case, verdict in _failures(variations, _lacp_cases(variations)):
             reason = _LACP_REASON.format(_LACP_CONDITIONS.get(case, _OTHER_ORDER), verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
+        for _, verdict in _failures(variations, _HANDSHAKES):
+            if _allows_no_loss(verdict.expectation):
+                yield as_counterexample(random_outcome(plan, verdict, _HANDSHAKE_REASON, "lacp-timer"))
     if _may_restart_static_bond(plan):
         for _, verdict in _failures(variations, (BondCase(has_late_monitor=True),)):
             reason = _MONITOR_REASON.format(verdict.got)
@@ -68,12 +86,21 @@ def _may_time_out(plan: Plan) -> bool:
     return any(item.effective_loss == 1 for end in plan.impaired_ever for item in end.impairments)
 
 
+def _allows_no_loss(expectation: Expectation) -> bool:
+    if isinstance(expectation, ExpectDelivery):
+        return expectation.loss_at_most == 0
+    return isinstance(expectation, ExpectMatrix | ExpectHeal | ExpectStop)
+
+
 def _lacp_cases(variations: Variations) -> Iterator[BondCase]:
     """Yield the extremes of LACP's timers, and then each set of silent members that can be removed first."""
     yield from _LACP_CONDITIONS
     impairments = (item for end in variations.plan.impaired_ever for item in end.impairments)
-    if len({item.cable.name for item in impairments if item.cable and item.effective_loss == 1}) < 2:
+    names = sorted({item.cable.name for item in impairments if item.cable and item.effective_loss == 1})
+    if len(names) < 2:
         return
+    for name, others in product(names, (frozenset[int](), _POSITIONS)):  # they can be in different bonds
+        yield BondCase(early_members=others, opposite_member=name)
     late = _plan_case(variations, _LATE_LACP)
     alone = {position: BondCase(early_members=frozenset({position})) for position in _POSITIONS}
     silent = [position for position, case in alone.items() if _plan_case(variations, case) != late]

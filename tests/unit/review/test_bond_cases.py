@@ -126,6 +126,56 @@ def test_any_of_three_silent_members_can_be_removed_first(from_s, is_withheld):
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("at_most", "is_withheld"), [("49%", True), ("62%", False)])
+def test_members_of_different_bonds_have_independent_phases(at_most, is_withheld):
+    """Linux loses 52%. The loss is largest if n1:eno1 is removed early, and n2:eno1 late."""
+    bond = {"mode": "802.3ad", "xmit_hash_policy": "layer3+4"}
+    nodes = {"n1": {"bond": bond | {"on": ["a"] * 3}}, "n2": {"bond": bond | {"on": ["a"] * 2}}}
+    network = {"switches": {"a": {"profile": "unmanaged"}}, "nodes": nodes}
+    feed = {"group": "239.1.1.1", "port": 5010, "senders": "n1", "receivers": "n2", "rate": "1/s"}
+    timeline = [
+        {"at": f"{at_s}s", "silence": {"between": [member, "a"]}}
+        for at_s, member in ((28, "n1.eno1"), (68, "n1.eno2"), (170, "n2.eno1"))
+    ]
+    expectation = {"by": "multicast", "result": {"loss": {"at_most": at_most}}}
+    codes = withholding_codes(network, expectation, feed, timeline=timeline, duration="300s")
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("sender", ["n1", "n2"])
+@pytest.mark.parametrize(
+    ("fault", "repair_s", "window", "result", "is_withheld"),
+    [
+        ("silence", 20, (14, 60), "all", True),
+        ("silence", 20, (46, 49), "all", True),
+        ("silence", 20, (14, 44), "all", False),
+        ("silence", 20, (51, 60), "all", False),
+        ("silence", 20, (14, 60), {"loss": {"at_most": "1%"}}, False),
+        ("silence", 11.9, (12, 60), "all", True),
+        ("silence", 11.9, (14, 60), "all", False),
+        ("silence", 10.9, (11, 60), "all", False),
+        ("link_down", 15, (11, 60), "all", True),
+        ("link_down", 15, (18.1, 60), "all", False),
+    ],
+)
+def test_repaired_member_can_lose_frames_as_it_rejoins(sender, fault, repair_s, window, result, is_withheld):
+    """Linux loses up to 0.2 s at 48.9 s, at 12.1 s and at 17.7 s after these repairs."""
+    bond = {"mode": "802.3ad", "on": ["sw", "sw"], "lacp_rate": "fast"}
+    nodes = {"n1": {"bond": bond}, "n2": {"on": "sw"}}
+    network = {"switches": {"sw": {"profile": "unmanaged"}}, "nodes": nodes}
+    feed = {"group": "239.1.1.1", "senders": sender, "receivers": ["n1", "n2"], "rate": "5/s"}
+    expectation = {"by": "multicast", "senders": sender, "result": result}
+    expectation |= {"from": f"{window[0]}s", "until": f"{window[1]}s"}
+    codes = set()
+    for member in ("n1.eno1", "n1.eno2"):  # the stream uses one of them
+        link, repair = ({"between": [member, "sw"]}, "restore") if fault == "silence" else (member, "link_up")
+        timeline = [{"at": "10s", fault: link}, {"at": f"{repair_s}s", repair: link}]
+        codes |= withholding_codes(network, expectation, feed, timeline=timeline, duration="62s")
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
 RESTART = [{"at": "46.4s", "restart_node": "n1"}]
 OUTAGE = [{"at": "41.4s", "link_down": ["n1", "sw"]}, {"at": "46.4s", "link_up": ["n1", "sw"]}]
 

@@ -158,8 +158,9 @@ class AggregateMember:
     @property
     def is_early(self) -> bool:
         """Whether a fault begins just before an LACPDU is due. Each member has its own phase."""
-        position = self.aggregate.written.interfaces.index(self.cable)
-        return position % MAX_MEMBER_LINKS in (self.aggregate.case.early_members or ())
+        position, case = self.aggregate.written.interfaces.index(self.cable), self.aggregate.case
+        is_listed = position % MAX_MEMBER_LINKS in (case.early_members or ())
+        return is_listed != (case.opposite_member in self.names)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -200,6 +201,7 @@ class _Timer:
     carries: bool
     why: str
     loc: Loc
+    successor: _Timer | None = None
 
 
 class Aggregates:
@@ -300,13 +302,21 @@ class Aggregates:
         link = OneCable(name=member.name, number=0, count=1, policy=aggregate.policy_of(0))
         return Impairment(kind=FrameKind.IGMP, loss=1.0, cable=link) if self.is_down(member) else None
 
-    def expired(self, end: End) -> OneCable | None:
-        """Return a selector for all frames from ``end`` if LACP has removed its last link, or else None."""
+    def expired(self, end: End) -> list[OneCable]:
+        """Return selectors for the frames that ``end`` sends on links that LACP has removed.
+
+        These are its last link, and the links on which a slower far end does not accept frames yet.
+        """
         aggregate = self._by_end.get(end)
         if aggregate is None or aggregate.written.mode is not BondMode.LACP:
-            return None
-        overdue = self._states[aggregate.host, aggregate.ends.index(end) % 2].overdue
-        return self.share(end, overdue) if overdue else None
+            return []
+        side = aggregate.ends.index(end) % 2
+        cables = [self._states[aggregate.host, side].overdue]
+        if aggregate.case.late_sides == (1 - side,):
+            cables += (
+                cable for host, cable, at in self._expired_s if (host, at) == (aggregate.host, 1 - side)
+            )
+        return [share for cable in cables if (share := self.share(end, cable)) is not None]
 
     # --- state changes ------------------------------------------------------------------------------------
 
@@ -324,7 +334,7 @@ class Aggregates:
         to the host and for the frames to the switch.
         """
         deaf = mute if isinstance(mute, tuple) else (mute, mute)
-        written = member.aggregate.written
+        written, late_sides = member.aggregate.written, member.aggregate.case.late_sides
         has_regained = (member.aggregate.host, member.cable) in self._regained
         if has_regained:
             self.restart_lacp((member,), at_s)
@@ -333,8 +343,10 @@ class Aggregates:
             if removal is not None:
                 delay_s, why = removal
             elif written.mode is BondMode.LACP:
-                is_prompt = member.is_early and not (member.aggregate.case.recovers_late or has_regained)
-                delay_s = max(0.0 if is_prompt else WAIT_WHILE_S, self._next_lacpdu_s(member, at_s) - at_s)
+                is_prompt = member.is_early and not (side in late_sides or has_regained)
+                next_s = self._next_lacpdu_s(member, at_s, is_late=side in late_sides)
+                wait_s = WAIT_WHILE_S + (_HANDSHAKE_S if has_regained and side in late_sides else 0.0)
+                delay_s = max(0.0 if is_prompt else wait_s, next_s - at_s)
                 why = "the link has recovered"
             else:
                 delay_s, why = _carrier_detection_s(written), "the link has recovered"
@@ -342,6 +354,10 @@ class Aggregates:
             is_delayed = side == 0 or written.mode is BondMode.LACP  # LACP waits for the host
             if timer.carries and is_delayed and has_regained:
                 timer = replace(timer, due_s=round(timer.due_s + written.updelay_s, 9))
+            pending = self._timers.get((member.aggregate.host, member.cable, side))
+            is_imminent = pending and not pending.carries and pending.due_s < at_s + FAST_INTERVAL_S
+            if pending and is_imminent and timer.carries and late_sides == (side,):
+                timer = replace(pending, successor=timer)  # the next LACPDU can arrive just after the timeout
             self._schedule(member, side, timer)
             if written.mode is not BondMode.LACP:
                 self._skip_updelay(member.aggregate, side, at_s)
@@ -406,7 +422,7 @@ class Aggregates:
                 due_s = round(at_s + WAIT_WHILE_S + member.aggregate.written.updelay_s, 9)
                 self._timers[key] = replace(timer, due_s=min(timer.due_s, due_s))
 
-    def _next_lacpdu_s(self, member: AggregateMember, at_s: float) -> float:
+    def _next_lacpdu_s(self, member: AggregateMember, at_s: float, *, is_late: bool) -> float:
         """Return the time of the next LACPDU on a member that recovers at ``at_s``.
 
         An expired end keeps trying for the short timeout, and then assumes a partner with the slow rate.
@@ -422,7 +438,7 @@ class Aggregates:
         rate = aggregate.written.lacp_rate
         lag_s = (LACP_TIMEOUTS_S[rate] + FAST_TIMEOUT_S) * (_LONGEST_TICK - 1)
         window_end_s = slow_from_s + _LACP_INTERVALS_S[rate] + lag_s + _HANDSHAKE_S
-        if aggregate.case.recovers_late:
+        if is_late:
             count = math.floor((at_s + FAST_INTERVAL_S - slow_from_s) / SLOW_INTERVAL_S) + 1
             return min(at_s + longest_s + _HANDSHAKE_S, window_end_s + count * longest_s)
         if min(expired_s) < max(expired_s):  # an end that has received the LACPDU retries again
@@ -527,7 +543,8 @@ class Aggregates:
                 does = "rejoins the bond" if timer.carries else "is removed from the bond"
                 where = "" if len(changed) > 1 else f" at {member.aggregate.ends[changed[0]].device}"
                 text = f"{member.name} {does}{where}: {timer.why}"
-                ends = tuple(end for index, end in enumerate(member.aggregate.ends) if index % 2 in changed)
+                affected = _SIDES if member.aggregate.case.late_sides else changed
+                ends = tuple(end for index, end in enumerate(member.aggregate.ends) if index % 2 in affected)
                 yield MemberTransition(
                     at_s=timer.due_s,
                     aggregate=member.aggregate,
@@ -540,7 +557,7 @@ class Aggregates:
     def _is_suspended(self, aggregate: Aggregate, side: int) -> bool:
         """Return whether one end of a bond has lost its last member although that member has a carrier."""
         last = self._states[aggregate.host, side].overdue
-        is_expired = self.expired(aggregate.ends[side]) is not None
+        is_expired = bool(last) and aggregate.written.mode is BondMode.LACP
         return aggregate.is_bond and is_expired and (aggregate.host, last) not in self._down
 
     def _apply_timer(self, member: AggregateMember, side: int) -> bool:
@@ -548,6 +565,8 @@ class Aggregates:
         state = self._states[member.aggregate.host, side]
         key = member.aggregate.host, member.cable, side
         timer = self._timers.pop(key)
+        if timer.successor is not None:
+            self._timers[key] = timer.successor
         if timer.carries:
             self._expired_s.pop(key, None)
         elif member.aggregate.written.mode is BondMode.LACP:

@@ -372,9 +372,9 @@ class Impairments:
                 yield active.impairment
             elif (share := self._aggregates.share(end, active.cable)) is not None:
                 yield replace(active.impairment, cable=share)
-        if (last := self._aggregates.expired(end)) is not None:
+        for share in self._aggregates.expired(end):
             self.holding.add(end)
-            yield Impairment(loss=1.0, cable=last)
+            yield Impairment(loss=1.0, cable=share)
         if (igmp_loss := self._aggregates.igmp_loss(end)) is not None:
             yield igmp_loss
 

@@ -51,8 +51,10 @@ class BondCase:
 
     If the value is None, a silent member is removed after the nominal timeout.
     """
-    recovers_late: bool = False
-    """Whether the ``early_members`` rejoin as late as possible."""
+    opposite_member: str = ""
+    """The name of a member that reacts late if its position is early, and early otherwise."""
+    late_sides: tuple[int, ...] = ()
+    """The ends (0 for the host, 1 for the switch) at which the ``early_members`` rejoin latest."""
     has_late_monitor: bool = False
     """Whether a link monitor needs a whole interval after all links of a static bond were down."""
     deciding_peer: int | None = None
