@@ -353,8 +353,11 @@ def _plan_devices(
         runs_programs=runs_programs,
         bond_case=origin.bond_case,
     )
-    if ipv6 or has_ipv6(scenario):
-        network = with_ipv6(network, scenario.network, names, errors, variant.profiles)
+    ipv6 = ipv6 or has_ipv6(scenario)
+    if ipv6 or scenario.network.has_link_local_addresses(runs_programs=runs_programs):
+        network = with_ipv6(
+            network, scenario.network, names, errors, variant.profiles, is_link_local=not ipv6
+        )
     return names, network
 
 

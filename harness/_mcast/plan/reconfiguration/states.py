@@ -192,7 +192,7 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
             names = read_names(state.variant.scenario.network, errors)
             models.append(build_port_model(state.variant, names, errors, origin, with_vlans, networks))
             errors.raise_all()
-    planned = []
+    planned, runs_programs = [], bool(origin.scenario.programs)
     for state, errors, model in zip(written, collectors, _with_shared_numbers(written, models), strict=True):
         variant, names = state.variant, model.names
         with _errors_at(state.changes):
@@ -202,11 +202,13 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
                 errors,
                 variant.profiles,
                 model,
-                runs_programs=bool(origin.scenario.programs),
+                runs_programs=runs_programs,
                 bond_case=origin.bond_case,
             )
-            if ipv6:
-                network = with_ipv6(network, variant.scenario.network, names, errors, variant.profiles)
+            if ipv6 or origin.scenario.network.has_link_local_addresses(runs_programs=runs_programs):
+                network = with_ipv6(
+                    network, variant.scenario.network, names, errors, variant.profiles, is_link_local=not ipv6
+                )
             errors.raise_all()
         assumptions = tuple(errors.assumptions)
         planned.append(PlannedState(variant=variant, names=names, network=network, assumptions=assumptions))

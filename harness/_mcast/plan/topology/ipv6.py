@@ -1,7 +1,7 @@
 """The IPv6 part of a plan: host addresses and the MLD configuration of switches and routers.
 
 A scenario uses IPv6 if a stream is sent to an IPv6 group, or if it has any IPv6 or MLD setting. All other
-scenarios are planned without IPv6.
+scenarios are planned without IPv6, except that Linux bridges use MLD if they have link-local addresses.
 """
 
 from collections.abc import Iterable, Mapping
@@ -23,7 +23,7 @@ from ..resolve.device_names import domain_name
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..settings.behaviour import SwitchConfiguration, router_querier
 from ..settings.emulated_hosts import emulated_mld
-from ..settings.mld import apply_mld_settings, mld_factory_defaults
+from ..settings.mld import apply_mld_settings, mld_factory_defaults, shares_settings
 from ..types.model import HostQuerier, PeerKind, PlanHost, PlanSwitch
 from .interfaces import list_node_interfaces
 from .network import PlannedNetwork
@@ -83,17 +83,24 @@ def with_ipv6(
     names: Names,
     errors: ErrorCollector,
     own: Mapping[str, Profile],
+    *,
+    is_link_local: bool,
 ) -> PlannedNetwork:
     """Add IPv6 addresses and MLD configuration to a planned network.
 
+    If ``is_link_local`` is true, configure only the switches whose IGMP settings also apply to MLD.
     Validation errors are collected, and the devices that have errors are left without IPv6.
     """
-    _check_mtus(planned.hosts, network, names, errors)
-    hosts = tuple(_hosts(planned.hosts, network, names, errors))
-    _check_addresses(hosts, network, names, errors)
+    hosts = planned.hosts
+    if not is_link_local:
+        _check_mtus(hosts, network, names, errors)
+        hosts = tuple(_hosts(hosts, network, names, errors))
+        _check_addresses(hosts, network, names, errors)
+    with_mld = {switch.name for switch in planned.switches if not is_link_local or shares_settings(switch)}
     configured = planned.configured | {
         name: planned.configured[name] | {Dialect.MLD: mld}
         for name, mld in _switches(planned, network, names, errors, own)
+        if name in with_mld
     }
     switches = tuple(
         replace(
