@@ -13,14 +13,18 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.predict import predict_or_interrupt
-from _mcast.plan.types.model import Cast, ExpectProgram, Plan, PlanStream
+from _mcast.plan.resolve.addresses6 import link_local
+from _mcast.plan.types.model import ActionKind, Cast, ExpectConnections, ExpectProgram, Plan, PlanStream
 from _mcast.verdict.counterexamples import as_counterexample
+from .continuation import queriers_of
 from .variations import failed_expectations
 
 _REASON = (
     "{} if a Linux bridge sends queries and snoops as its STP does, which a lab with a computed spanning "
     'tree omits; set "spanning_tree: {{native: on}}"'
 )
+_LAB_ACTIONS = frozenset({ActionKind.LINUX, ActionKind.RELOAD_COROSYNC, ActionKind.MOVE_ADDRESS})
+_LAB_EXPECTATIONS = ExpectProgram, ExpectConnections
 _PERIOD_S, _SIZE = 0.1, 64
 """The period and the size in bytes of the datagrams that replace those of a program."""
 
@@ -38,16 +42,19 @@ def find_omitted_stp_effects(plan: Plan, history: History) -> Iterator[Assumptio
     if not omits_stp(plan):
         return
     observed = tuple(_program_streams(history))
-    expectations = tuple(item for item in plan.expectations if not isinstance(item, ExpectProgram))
-    modelled = replace(plan, programs=(), streams=(*plan.streams, *observed), expectations=expectations)
+    modelled = _for_model(plan, observed)
     like_lab = predict_or_interrupt(_without_stp(modelled))
-    if like_lab.outcome.error or any(item.status is not Status.PASSED for item in like_lab.outcome.verdicts):
+    if like_lab.outcome.error:
+        has_multicast = any(stream.cast is Cast.MULTICAST for stream in modelled.streams)
+        if has_multicast and plan.actions and queriers_of(plan):
+            yield _report(plan, "the model cannot tell whether the members receive other datagrams")
         return
     real = predict_or_interrupt(modelled)
-    for expectation in failed_expectations(real.outcome):
+    is_reproduced = all(item.status is Status.PASSED for item in like_lab.outcome.verdicts)
+    for expectation in failed_expectations(real.outcome) if is_reproduced else ():
         yield _report(plan, "this expectation fails", expectation.where.line)
     first, second = History(like_lab.records, modelled), History(real.records, modelled)
-    for stream in observed if plan.expectations else modelled.streams:
+    for stream in observed if plan.expectations and is_reproduced else modelled.streams:
         keys = ((stream.number, sender) for sender in stream.senders)
         if any(first.flow(*key).heard != second.flow(*key).heard for key in keys):
             yield _report(plan, f"the members of {stream.group} receive other datagrams")
@@ -56,6 +63,24 @@ def find_omitted_stp_effects(plan: Plan, history: History) -> Iterator[Assumptio
 def _report(plan: Plan, effect: str, line: int = 0) -> Assumption:
     code, reason = AssumptionCode.COMPUTED_TREE, _REASON.format(effect)
     return as_counterexample(code.assumption(file=str(plan.file), line=line, reason=reason))
+
+
+def _for_model(plan: Plan, observed: tuple[PlanStream, ...]) -> Plan:
+    """Return the plan with the streams of its programs, and without the software that only a lab can run."""
+    hosts = [replace(host, commands=(), files=(), managed=True, init=None) for host in plan.hosts]
+    if any(stream.group.version == 6 for stream in observed):
+        for index, host in enumerate(hosts):
+            address = link_local(host.mac)
+            hosts[index] = replace(host, address6=host.address6 or address, link_local=address)
+    return replace(
+        plan,
+        hosts=tuple(hosts),
+        programs=(),
+        connections=(),
+        streams=(*plan.streams, *observed),
+        actions=tuple(action for action in plan.actions if action.kind not in _LAB_ACTIONS),
+        expectations=tuple(item for item in plan.expectations if not isinstance(item, _LAB_EXPECTATIONS)),
+    )
 
 
 def _without_stp(plan: Plan) -> Plan:
@@ -72,8 +97,7 @@ def _program_streams(history: History) -> Iterator[PlanStream]:
         seen, group = flows[0], ip_address(flows[0].group)
         joins = ((host, sample.joined(seen.group)) for host, log in nodes for sample in log.samples)
         members = dict.fromkeys(host.name for host, interfaces in joins if host.interface in interfaces)
-        is_planned = group.version == 4 or sender.address6 is not None  # or else there are no MLD queries
-        if members and is_planned and any(flow.interface == sender.interface for flow in flows):
+        if members and any(flow.interface == sender.interface for flow in flows):
             yield PlanStream(
                 name=str(seen.channel),
                 number=number,

@@ -69,7 +69,8 @@ RESTART = "{at: 15s, restart_switch: sw1}"
     ("group", "timeline", "is_withheld"),
     [
         ("239.1.2.3", RESTART, True),
-        ("ff15::1", RESTART, False),
+        ("ff15::1", RESTART, True),
+        ("ff15::1", "", False),
         ("224.0.0.251", RESTART, False),
         ("239.1.2.3", "", False),
     ],
