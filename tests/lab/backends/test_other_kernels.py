@@ -15,9 +15,7 @@ import pytest
 
 from _mcast import cli
 from _mcast.engine.child_process import call_in_child
-from _mcast.engine.netns.hosts import kernel_report_filter
-from _mcast.engine.netns.links import losses
-from _mcast.engine.netns.linux import messages, namespaces, userns
+from _mcast.engine.netns.linux import messages, namespaces, nft, userns
 from _mcast.engine.netns.workloads import stream_senders
 from _mcast.errors import ExitCode
 
@@ -50,8 +48,9 @@ def scenario(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 @pytest.fixture
 def without_egress_hook(monkeypatch: pytest.MonkeyPatch) -> None:
-    for module in (losses, kernel_report_filter):
-        monkeypatch.setattr(module, "Hook", SimpleNamespace(NETDEV_EGRESS=NO_SUCH_HOOK))
+    monkeypatch.setattr(
+        nft, "Hook", SimpleNamespace(**dict(nft.Hook.__members__, NETDEV_EGRESS=NO_SUCH_HOOK))
+    )
 
 
 @pytest.mark.usefixtures("without_egress_hook")
