@@ -20,6 +20,7 @@ from _mcast.plan.types.model import (
     ExpectHeal,
     ExpectLoad,
     ExpectMatrix,
+    ExpectSilence,
     ExpectStop,
     Plan,
 )
@@ -38,6 +39,7 @@ _LACP_CONDITIONS = {
 }
 _HANDSHAKES = tuple(BondCase(early_members=_POSITIONS, late_sides=(side,)) for side in (0, 1))
 """The cases that drop a repaired member's frames at all times at which its brief handshake can occur."""
+_HANDSHAKE_LOSS_S = 0.3
 _HANDSHAKE_REASON = (
     "this expectation fails if the two ends of a repaired LACP member do not resume at the same time; Linux "
     "can drop its frames for about 0.3 s within 34 s of the repair, so allow some loss or narrow the window"
@@ -65,7 +67,7 @@ def find_failing_bond_cases(variations: Variations) -> Iterator[Assumption]:
             reason = _LACP_REASON.format(_LACP_CONDITIONS.get(case, _OTHER_ORDER), verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
         for _, verdict in _failures(variations, _HANDSHAKES):
-            if _allows_no_loss(verdict.expectation):
+            if _fails_with_handshake(verdict.expectation):
                 yield as_counterexample(random_outcome(plan, verdict, _HANDSHAKE_REASON, "lacp-timer"))
     if _may_restart_static_bond(plan):
         for _, verdict in _failures(variations, (BondCase(has_late_monitor=True),)):
@@ -86,9 +88,13 @@ def _may_time_out(plan: Plan) -> bool:
     return any(item.effective_loss == 1 for end in plan.impaired_ever for item in end.impairments)
 
 
-def _allows_no_loss(expectation: Expectation) -> bool:
+def _fails_with_handshake(expectation: Expectation) -> bool:
+    """Return whether an expectation tolerates less loss than one handshake can cause."""
     if isinstance(expectation, ExpectDelivery):
-        return expectation.loss_at_most == 0
+        window_s = expectation.subject.until_s - expectation.subject.from_s
+        return expectation.loss_at_most * window_s < _HANDSHAKE_LOSS_S
+    if isinstance(expectation, ExpectSilence):
+        return expectation.at_most_s < _HANDSHAKE_LOSS_S
     return isinstance(expectation, ExpectMatrix | ExpectHeal | ExpectStop)
 
 

@@ -153,6 +153,7 @@ def test_members_of_different_bonds_have_independent_phases(at_most, is_withheld
         ("silence", 20, (14, 44), "all", False),
         ("silence", 20, (51, 60), "all", False),
         ("silence", 20, (14, 60), {"loss": {"at_most": "1%"}}, False),
+        ("silence", 20, (14, 60), {"loss": {"at_most": "0.5%"}}, True),
         ("silence", 11.9, (12, 60), "all", True),
         ("silence", 11.9, (14, 60), "all", False),
         ("silence", 10.9, (11, 60), "all", False),
