@@ -1,7 +1,7 @@
 """The IPv6 part of a plan: host addresses and the MLD configuration of switches and routers.
 
 A scenario uses IPv6 if a stream is sent to an IPv6 group, or if it has any IPv6 or MLD setting. All other
-scenarios are planned without IPv6, except that Linux bridges use MLD if they have link-local addresses.
+scenarios are planned without IPv6, except that switches use MLD if the hosts have link-local addresses.
 """
 
 from collections.abc import Iterable, Mapping
@@ -88,7 +88,7 @@ def with_ipv6(
 ) -> PlannedNetwork:
     """Add IPv6 addresses and MLD configuration to a planned network.
 
-    If ``is_link_local`` is true, configure only the switches whose IGMP settings also apply to MLD.
+    If ``is_link_local`` is true, configure only the switches that snoop MLD or share their IGMP settings.
     Validation errors are collected, and the devices that have errors are left without IPv6.
     """
     hosts = planned.hosts
@@ -100,7 +100,7 @@ def with_ipv6(
     configured = planned.configured | {
         name: planned.configured[name] | {Dialect.MLD: mld}
         for name, mld in _switches(planned, network, names, errors, own)
-        if name in with_mld
+        if name in with_mld or mld.behaviour.snooping
     }
     switches = tuple(
         replace(

@@ -27,3 +27,17 @@ def test_querier_of_a_linux_bridge_also_sends_mld_queries(profile, setting, keys
     mld = plan.switch("sw").behaviour.get(Dialect.MLD)
     assert (mld is not None and mld.effective_querier() is not None) is sends_queries
     assert not any(host.address6 for host in plan.hosts)
+
+
+@pytest.mark.parametrize(("profile", "snoops"), [("dell-os10", True), ("cisco-catalyst", False)])
+def test_switch_snoops_mld_by_default_if_the_hosts_have_link_local_addresses(profile, snoops):
+    network = {
+        "switches": {"sw": {"profile": profile}},
+        "nodes": {"n": {"count": 2, "on": "sw"}},
+        "ipv6": True,
+    }
+    traffic = {"feed": {"group": "239.1.1.1", "senders": "n1", "receivers": "n2"}}
+    _, plan = planned(network=network, traffic=traffic, expect=[{"deliver": "feed", "result": "all"}])
+
+    mld = plan.switch("sw").behaviour.get(Dialect.MLD)
+    assert (mld is not None and mld.snooping) is snoops
