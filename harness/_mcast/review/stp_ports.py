@@ -13,7 +13,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.predict import predict_or_interrupt
-from _mcast.plan.resolve.addresses6 import link_local
+from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.model import ActionKind, Cast, ExpectConnections, ExpectProgram, Plan, PlanStream
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
@@ -67,11 +67,9 @@ def _report(plan: Plan, effect: str, line: int = 0) -> Assumption:
 
 def _for_model(plan: Plan, observed: tuple[PlanStream, ...]) -> Plan:
     """Return the plan with the streams of its programs, and without the software that only a lab can run."""
-    hosts = [replace(host, commands=(), files=(), managed=True, init=None) for host in plan.hosts]
     if any(stream.group.version == 6 for stream in observed):
-        for index, host in enumerate(hosts):
-            address = link_local(host.mac)
-            hosts[index] = replace(host, address6=host.address6 or address, link_local=address)
+        plan = with_ipv6_hosts(plan)
+    hosts = [replace(host, commands=(), files=(), managed=True, init=None) for host in plan.hosts]
     return replace(
         plan,
         hosts=tuple(hosts),

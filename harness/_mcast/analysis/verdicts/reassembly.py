@@ -21,6 +21,7 @@ from _mcast.net.protocols.fragments import (
     scaled_timeout_s,
 )
 from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
+from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectDelivery, Plan, Subject
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
@@ -152,7 +153,7 @@ def _shares_at(history: History, flow: FragmentedFlow, bridge: str, until_s: flo
     """Return the share of a flow's datagrams that may be incomplete at a bridge, for each host behind it."""
     stream, end_s = flow.stream, min(until_s, flow.stream.stop_s)
     if stream.number == history.unused_stream_number:
-        history = history.with_datagram(history.plan, stream, (), has_arrived=False)
+        history = history.with_datagram(with_ipv6_hosts(history.plan), stream, (), has_arrived=False)
     network = NetworkState(history, until_s)
     # A bridge also reassembles the flooded datagrams that none of its hosts has requested.
     attached = (host.name for host in network.plan.hosts if network.switches[host.switch].chassis == bridge)

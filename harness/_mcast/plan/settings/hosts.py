@@ -7,6 +7,7 @@ no side effects.
 """
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from enum import Enum
 
 from _mcast.net.protocols.dialect import Dialect, source_specific
@@ -15,6 +16,7 @@ from _mcast.net.protocols.host_config import HostConfig
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import GroupLimit, SnoopingConfig
 from _mcast.net.wire.membership import Address
+from ..resolve.addresses6 import link_local
 from ..resolve.device_names import owner_of
 from ..types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
 lazy from ..types.filtering import dropped_reports
@@ -41,6 +43,15 @@ def queriers_at_start(plan: Plan) -> Iterator[QuerierConfig]:
     yield from (querier for behaviour in behaviours if (querier := behaviour.effective_querier()) is not None)
     queriers = (querier for host in plan.hosts for querier in host.querier.values())
     yield from (querier.config for querier in queriers if querier.on)
+
+
+def with_ipv6_hosts(plan: Plan) -> Plan:
+    """Give a link-local address to the hosts that have no planned IPv6, whose programs can still use it."""
+    hosts = []
+    for host in plan.hosts:
+        address = host.link_local or link_local(host.mac)
+        hosts.append(replace(host, address6=host.address6 or address, link_local=address))
+    return replace(plan, hosts=tuple(hosts))
 
 
 def mld_version(plan: Plan, host: PlanHost) -> int:

@@ -15,6 +15,7 @@ from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
 from _mcast.plan.router_rules import command_histories, firewall_at
+from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.filtering import dropping_rule
 from _mcast.plan.types.filters import SwitchFilter
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectProgram, PlanHost, PlanStream, Subject
@@ -50,7 +51,7 @@ def fragment_assumptions(
     history: History, flows: Iterable[FragmentedFlow], until_s: float
 ) -> Iterator[Assumption]:
     """Yield a counterexample for each firewall whose verdict on evaluated datagrams depends on the kernel."""
-    plan = history.plan
+    plan = with_ipv6_hosts(history.plan) if history.multicast else history.plan
     found: dict[tuple[str, str], str] = {}
     for flow in flows:
         for receiver in map(plan.host, flow.receivers):
