@@ -51,8 +51,9 @@ def find_omitted_stp_effects(plan: Plan, history: History) -> Iterator[Assumptio
         return
     real = predict_or_interrupt(modelled)
     is_reproduced = all(item.status is Status.PASSED for item in like_lab.outcome.verdicts)
-    for expectation in failed_expectations(real.outcome) if is_reproduced else ():
-        yield _report(plan, "this expectation fails", expectation.where.line)
+    if is_reproduced:
+        for expectation in failed_expectations(real.outcome):
+            yield _report(plan, "this expectation fails", expectation.where.line)
     first, second = History(like_lab.records, modelled), History(real.records, modelled)
     for stream in observed if plan.expectations and is_reproduced else modelled.streams:
         keys = ((stream.number, sender) for sender in stream.senders)

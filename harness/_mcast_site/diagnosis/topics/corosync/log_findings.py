@@ -101,7 +101,9 @@ def _flapping(case: FactIndex) -> dict[_Path, list[LinkOutage]]:
     affected: dict[_Path, float] = {}
     downs = {event.at for event in timeline.events if event.kind is EventKind.LINK_DOWN}
     for incident in timeline.incidents:
-        for outage in incident.outages if not incident.scope.is_host_fault else ():
+        if incident.scope.is_host_fault:
+            continue
+        for outage in incident.outages:
             if outage.link is not None and outage.at in downs:
                 path = (outage.node, outage.peer, outage.link)
                 outages.setdefault(path, []).append(outage)
