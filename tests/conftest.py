@@ -47,6 +47,8 @@ HAS_DEV_EXTRA = all(map(find_spec, ("hypothesis", "xdist")))
 collect_ignore_glob = [] if HAS_DEV_EXTRA else ["*"]
 
 if HAS_DEV_EXTRA:
+    # Hypothesis opts out of assertion rewriting, so each session that pytester runs in this process would warn.
+    pytest.register_assert_rewrite("hypothesis")
     from hypothesis import settings
     from hypothesis.internal.conjecture import providers
 

@@ -79,7 +79,7 @@ def test_replicas_use_namespaces():
 def test_requested_virtual_time_is_an_error(pytester):
     result = pytester.runpytest(pytester.makepyfile(TESTS), "two.scenario.yaml", "--harness-backend=virtual")
     assert result.ret == pytest.ExitCode.TESTS_FAILED
-    assert result.parseoutcomes().keys() - {"warnings"} <= {"failed", "errors"}
+    assert result.parseoutcomes().keys() <= {"failed", "errors"}
     assert REASON in result.stdout.str()
 
 
