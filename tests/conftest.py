@@ -24,6 +24,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
+from _pytest.pytester import SysModulesSnapshot
 
 from _mcast import caches
 from _mcast.cli.shared import heartbeat, progress
@@ -47,7 +48,7 @@ HAS_DEV_EXTRA = all(map(find_spec, ("hypothesis", "xdist")))
 collect_ignore_glob = [] if HAS_DEV_EXTRA else ["*"]
 
 if HAS_DEV_EXTRA:
-    # Hypothesis opts out of assertion rewriting, so each session that pytester runs in this process would warn.
+    # Hypothesis opts out of assertion rewriting, so each in-process session of pytester would warn.
     pytest.register_assert_rewrite("hypothesis")
     from hypothesis import settings
     from hypothesis.internal.conjecture import providers
@@ -256,6 +257,24 @@ def _skip_without_rule_loading(monkeypatch: pytest.MonkeyPatch) -> None:
             pytest.skip(str(error))
 
     monkeypatch.setattr(changes, "load_in_namespace", load_or_skip)
+
+
+@pytest.fixture(autouse=True)
+def _keep_installed_modules(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let pytester unload only a test's own files.
+
+    A lazy import keeps its reference to an unloaded module, so the next import would duplicate the classes.
+    """
+    if "pytester" not in request.fixturenames:
+        return
+    temporary = str(request.getfixturevalue("tmp_path_factory").getbasetemp())
+
+    def is_installed(name: str) -> bool:
+        return temporary not in repr(sys.modules[name])
+
+    monkeypatch.setattr(
+        "_pytest.pytester.SysModulesSnapshot", lambda preserve: SysModulesSnapshot(is_installed)
+    )
 
 
 @pytest.fixture

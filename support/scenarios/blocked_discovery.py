@@ -25,6 +25,10 @@ _STORM = "storm: {group: 239.2.2.2, senders: [n1, n2], receivers: [n1, n2], rate
 _IN_STORM = {"other": _STORM, "start_s": 5.37, "from_s": 6}
 _PINGS = "storm: {omping: [n1, n2], interval: 50ms}"
 _RING = "storm: {corosync: [n1, n2], messages: 50/s}"
+_RINGS = "r1: {corosync: [n1, n3], transport: udp}, r2: {corosync: [n2, n4], transport: udp, port: 5415}"
+_DEAF_PEERS = ", ".join(
+    f"{{at: 8s, impair: {{from: a, to: {node}, loss: 100%, only: multicast}}}}" for node in ("n3", "n4")
+)
 _ONE_WAY = "{at: 5s, partition: {from: host2, to: host1}}"
 
 
@@ -45,6 +49,17 @@ def _overlay(switch, host="", underlay="239.0.0.5", **timing):
 def _switched(switch, receiver="", **timing):
     nodes = f"n1: {{on: a}}, n2: {{on: a, {receiver}}}"
     return _scenario(f"{{switches: {{a: {{{switch}}}}}, nodes: {{{nodes}}}}}", **timing)
+
+
+def beside_rings(*, are_stalled, tool="native"):
+    """Return a scenario in which n1 and n2 each belong to a ring whose own messages are below the limit."""
+    return _scenario(
+        f"{{switches: {{a: {{{_UNMANAGED}, storm_control: 4/s}}}}, nodes: {{n: {{count: 4, on: a}}}}}}",
+        other=_RINGS.replace("udp", f"udp, tool: {tool}"),
+        steps=_DEAF_PEERS if are_stalled else "",
+        start_s=10.37,
+        from_s=11,
+    ).replace("speed: 25\n", "")
 
 
 def _rules(chain, rules):

@@ -5,7 +5,6 @@ from collections.abc import Callable
 import pytest
 
 from support import REPOSITORY
-from support.fakes import fake_lab  # noqa: F401  pytester would unload the registry of backends after each run
 
 CONFTEST = f"""
 import gc

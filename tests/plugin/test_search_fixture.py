@@ -2,7 +2,6 @@
 
 import shlex
 import sys
-from importlib import import_module
 
 import pytest
 
@@ -11,9 +10,6 @@ from _mcast.engine.netns import NetnsBackend
 from _mcast.errors import ExitCode, HostError
 
 pytest_plugins = ["pytester"]
-
-# pytester unloads the modules that a session imports, after which pydantic cannot resolve their annotations.
-import_module("_mcast.pytest_plugin.search_fixture")
 
 NETWORK = """\
 scenario: Two nodes

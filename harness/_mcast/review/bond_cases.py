@@ -59,8 +59,8 @@ _MLAG_REASON = (
 )
 
 
-def find_failing_bond_cases(variations: Variations) -> Iterator[Assumption]:
-    """Yield a counterexample for each failure with another behaviour of bonds. Raises KeyboardInterrupt."""
+def find_failing_bond_timers(variations: Variations) -> Iterator[Assumption]:
+    """Yield a counterexample for each failure with another phase of a timer. Raises KeyboardInterrupt."""
     plan = variations.plan
     if _may_time_out(plan):
         for case, verdict in _failures(variations, _lacp_cases(variations)):
@@ -73,6 +73,11 @@ def find_failing_bond_cases(variations: Variations) -> Iterator[Assumption]:
         for _, verdict in _failures(variations, (BondCase(has_late_monitor=True),)):
             reason = _MONITOR_REASON.format(verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "link-monitor"))
+
+
+def find_failing_peers(variations: Variations) -> Iterator[Assumption]:
+    """Yield a counterexample for each failure with one MLAG peer's settings. Raises KeyboardInterrupt."""
+    plan = variations.plan
     if merged := [item for item in plan.assumptions if item.parameter("subject") == MERGED_SETTINGS]:
         for effect in _describe_peer_failures(variations):
             reason = _MLAG_REASON.format(effect)
@@ -125,9 +130,13 @@ def _may_restart_static_bond(plan: Plan) -> bool:
 
 
 def _failures(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tuple[BondCase, Verdict]]:
-    """Yield each verdict that fails in one of the cases."""
+    """Yield each verdict that fails in one of the cases, but not with the nominal timers."""
     for case, outcome in _predict_cases(variations, cases):
-        yield from ((case, verdict) for verdict in outcome.verdicts if verdict.status is Status.FAILED)
+        if failed_expectations(outcome):
+            nominal = predict_or_interrupt(variations.plan).outcome
+            for verdict, usual in zip(outcome.verdicts, nominal.verdicts, strict=False):
+                if verdict.status is Status.FAILED and usual.status is not Status.FAILED:
+                    yield case, verdict
 
 
 def _describe_peer_failures(variations: Variations) -> Iterator[str]:

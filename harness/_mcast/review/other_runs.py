@@ -14,7 +14,7 @@ from _mcast.engine.runner.sensitivity import is_predictable
 from _mcast.verdict.acceptance import subjects_of, unaccepted
 from _mcast.verdict.counterexamples import as_counterexample
 lazy from _mcast.plan.vxlan_assumptions import LINUX_PORT
-from .bond_cases import find_failing_bond_cases
+from .bond_cases import find_failing_bond_timers, find_failing_peers
 from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
 from .other_seeds import find_failing_seeds
@@ -56,11 +56,13 @@ def _find_failing_runs(
 ) -> Iterator[Assumption]:
     if prediction is None or not is_predictable(outcome):  # the model cannot reproduce the lab
         yield from find_omitted_stp_effects(outcome.plan, observed)
+        yield from find_failing_bond_timers(variations.for_model())
         return
     history = History(prediction.records, outcome.plan)
     yield from find_failing_defaults(outcome, history, variations)
     yield from _find_failing_ports(outcome, variations)
-    yield from find_failing_bond_cases(variations)
+    yield from find_failing_bond_timers(variations)
+    yield from find_failing_peers(variations)
     yield from find_failing_seeds(prediction.outcome, history)
     yield from find_failing_kernels(outcome.plan)
 

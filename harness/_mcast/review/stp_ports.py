@@ -14,17 +14,15 @@ from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.plan.settings.hosts import with_ipv6_hosts
-from _mcast.plan.types.model import ActionKind, Cast, ExpectConnections, ExpectProgram, Plan, PlanStream
+from _mcast.plan.types.model import Cast, Plan, PlanStream
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
-from .variations import failed_expectations
+from .variations import failed_expectations, without_software
 
 _REASON = (
     "{} if a Linux bridge sends queries and snoops as its STP does, which a lab with a computed spanning "
     'tree omits; set "spanning_tree: {{native: on}}"'
 )
-_LAB_ACTIONS = frozenset({ActionKind.LINUX, ActionKind.RELOAD_COROSYNC, ActionKind.MOVE_ADDRESS})
-_LAB_EXPECTATIONS = ExpectProgram, ExpectConnections
 _PERIOD_S, _SIZE = 0.1, 64
 """The period and the size in bytes of the datagrams that replace those of a program."""
 
@@ -70,16 +68,7 @@ def _for_model(plan: Plan, observed: tuple[PlanStream, ...]) -> Plan:
     """Return the plan with the streams of its programs, and without the software that only a lab can run."""
     if any(stream.group.version == 6 for stream in observed):
         plan = with_ipv6_hosts(plan)
-    hosts = [replace(host, commands=(), files=(), managed=True, init=None) for host in plan.hosts]
-    return replace(
-        plan,
-        hosts=tuple(hosts),
-        programs=(),
-        connections=(),
-        streams=(*plan.streams, *observed),
-        actions=tuple(action for action in plan.actions if action.kind not in _LAB_ACTIONS),
-        expectations=tuple(item for item in plan.expectations if not isinstance(item, _LAB_EXPECTATIONS)),
-    )
+    return replace(without_software(plan), streams=(*plan.streams, *observed))
 
 
 def _without_stp(plan: Plan) -> Plan:

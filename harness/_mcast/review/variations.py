@@ -11,12 +11,14 @@ from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
 from _mcast.errors import HarnessError
 from _mcast.plan.build import build
-from _mcast.plan.types.model import Expectation, Plan
+from _mcast.plan.types.model import ActionKind, Expectation, ExpectConnections, ExpectProgram, Plan
 from _mcast.scenario import source
 from _mcast.scenario.loader import LoadedVariant, revise_variant
 
 Path = tuple[str, ...]
 """The keys that lead to a setting in a scenario."""
+_LAB_ACTIONS = frozenset({ActionKind.LINUX, ActionKind.RELOAD_COROSYNC, ActionKind.MOVE_ADDRESS})
+_LAB_EXPECTATIONS = ExpectProgram, ExpectConnections
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +35,11 @@ class Variations:
     def plan_like(self, changed: LoadedVariant) -> Plan:
         """Return the plan of a changed variant, with the seed and speed of the run. Raises ScenarioError."""
         return replace((self.planner or build)(changed), seed=self.plan.seed, speed=self.plan.speed)
+
+    def for_model(self) -> Variations:
+        """Return the variations of the same run without the software that only a lab can run."""
+        plan = without_software(self.plan)
+        return Variations(self.variant, plan, lambda changed: without_software(self.plan_like(changed)))
 
     def plan_with(self, settings: Mapping[Path, source.Node]) -> Plan | None:
         """Return the plan with other settings, or None if the scenario is invalid with them."""
@@ -62,6 +69,19 @@ class Variations:
         if self.failing_line(nodes) is None:
             return ""
         return what_if_command(self.variant, self.plan, settings)
+
+
+def without_software(plan: Plan) -> Plan:
+    """Return a plan without the commands and programs that only a lab can run."""
+    hosts = [replace(host, commands=(), files=(), managed=True, init=None) for host in plan.hosts]
+    return replace(
+        plan,
+        hosts=tuple(hosts),
+        programs=(),
+        connections=(),
+        actions=tuple(action for action in plan.actions if action.kind not in _LAB_ACTIONS),
+        expectations=tuple(item for item in plan.expectations if not isinstance(item, _LAB_EXPECTATIONS)),
+    )
 
 
 def with_settings(variant: LoadedVariant, settings: Mapping[Path, str]) -> LoadedVariant:

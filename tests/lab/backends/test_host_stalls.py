@@ -50,6 +50,11 @@ def long_stalls(folder):
     return [record for record in read(folder) if isinstance(record, HostDisturbance) and record.late_s > 1]
 
 
+def stalled_nodes(folder):
+    """Return the nodes with a long stall. A hypervisor can stall a whole processor at any time."""
+    return {record.host for record in long_stalls(folder) if record.host}
+
+
 def stall(*processes):
     for process in processes:
         os.kill(process, signal.SIGSTOP)
@@ -86,7 +91,7 @@ def test_pause_step_is_not_a_disturbance(tmp_path):
     outcome = run_scenario(file, backend="netns", folder=tmp_path, retry=False)
 
     assert "was not scheduled" in (outcome.folder / "ring-n1.txt").read_text()
-    assert long_stalls(outcome.folder) == []
+    assert not stalled_nodes(outcome.folder)
     assert outcome.status is Status.FAILED
 
 
@@ -94,8 +99,9 @@ def test_lab_of_a_test_reports_only_the_program_that_it_has_not_paused(tmp_path)
     with open_lab(write(tmp_path, NETWORK), backend="netns", folder=tmp_path) as lab:
         lab.nodes["n1"].start("sleep", "60").pause()
         lab.nodes["n2"].start("sh", "-c", "kill -STOP $$")
-        lab.sleep(2.5)
-        report = lab.describe()
+        # The report names the longest stall, which on a busy host can at first be that of a processor.
+        lab.wait_until(lambda: "sh on n2 stalled" in lab.describe(), within=30)
+        lab.sleep(1.5)
+        lab.describe()
 
-    assert {record.host for record in long_stalls(lab.folder)} == {"n2"}
-    assert "sh on n2 stalled" in report
+    assert stalled_nodes(lab.folder) == {"n2"}

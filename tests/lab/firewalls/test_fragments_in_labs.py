@@ -132,6 +132,19 @@ def test_python_test_gets_the_counterexample_for_the_fragments_of_a_program(tmp_
     assert [item.code for item in found] == ([AssumptionCode.KERNEL_VERSION] if size > 1000 else [])
 
 
+@pytest.mark.parametrize("is_started", [True, False])
+def test_python_test_gets_the_counterexample_for_a_stream_that_its_program_receives(tmp_path, is_started):
+    (tmp_path / "a.scenario.yaml").write_text(NFT_HOST.replace("RULE", "udp dport != 5405 drop"))
+    with open_lab("a.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
+        lab.nodes["b"].start(sys.executable, "-uc", RECEIVE, may_exit=True)
+        if is_started:
+            lab.start_traffic("feed")
+        lab.sleep(2)
+        found = lab.counterexamples
+        lab._session.raised.update(found)  # the plugin would otherwise fail this test too
+    assert [item.code for item in found] == ([AssumptionCode.KERNEL_VERSION] if is_started else [])
+
+
 @pytest.mark.parametrize("name", bridge_memory.CASES)
 def test_incomplete_datagrams_fill_the_memory_of_a_real_bridge(tmp_path, name):
     changes, is_dropped = bridge_memory.CASES[name]
@@ -163,3 +176,18 @@ def test_fragments_of_a_program_fill_the_memory_of_a_bridge(tmp_path, destinatio
     )
     assert real.status is (Status.FAILED if is_dropped else Status.PASSED)
     assert (AssumptionCode.REASSEMBLY_MEMORY in {item.code for item in planned.counterexamples}) is is_dropped
+
+
+def test_burst_of_unicast_fragments_fills_the_memory_of_a_bridge_in_a_long_run(tmp_path):
+    """Averaged over the run, the program's incomplete datagrams would fit into the memory."""
+    send = SEND.replace("SIZE", "60000").replace("DESTINATION", "10.77.0.9")
+    send = send.replace("sleep(1)", "sleep(1 / 15)").replace("range(4)", "range(120)")
+    programs = f"""programs:
+  sender: {{on: a, run: [{sys.executable}, -c, "{send}"], may_exit: true}}
+  receiver: {{on: b, run: [{sys.executable}, -c, "{RECEIVE}"], may_exit: true}}
+"""
+    changes = {"bulky": "group: 239.1.1.1, senders: c, receivers: d"}
+    texts = (bridge_memory.scenario(changes, is_real=is_real) + programs for is_real in (True, False))
+    real, planned = (run(tmp_path, text.replace("duration: 8s", "duration: 200s")) for text in texts)
+    assert real.status is Status.FAILED
+    assert AssumptionCode.REASSEMBLY_MEMORY in {item.code for item in planned.counterexamples}

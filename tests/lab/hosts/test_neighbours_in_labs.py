@@ -1,5 +1,7 @@
 """Plain nodes use the kernel's ARP and neighbour discovery."""
 
+import shutil
+
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
@@ -7,7 +9,7 @@ from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
 from multicast_harness import open_lab, run_scenario
-from support.scenarios.blocked_discovery import BLOCKED, WORKING
+from support.scenarios.blocked_discovery import BLOCKED, WORKING, beside_rings
 from support.scenarios.predicted import plan_of
 from support.scenarios.swapped_cables import two_networks
 
@@ -134,10 +136,24 @@ def test_lab_of_a_test_has_no_permanent_entries(tmp_path):
 
 
 @pytest.mark.parametrize("name", BLOCKED)
-def test_unicast_is_lost_if_a_device_drops_neighbour_discovery(tmp_path, name):
-    outcome = run_scenario(write(tmp_path, BLOCKED[name][0]), backend="netns", folder=tmp_path)
+def test_unicast_is_lost_if_a_device_drops_neighbour_discovery(request, tmp_path, name):
+    text, cause = BLOCKED[name]
+    backend = "netns"
+    if "storm control" in cause:  # in real time, a solicitation can win the race for the next token
+        request.getfixturevalue("kernel")
+        backend = "virtual"
+    outcome = run_scenario(write(tmp_path, text), backend=backend, folder=tmp_path)
 
     assert outcome.status is Status.FAILED
+
+
+@pytest.mark.usefixtures("kernel")
+@pytest.mark.skipif(not shutil.which("corosync"), reason="apt-get install corosync")
+@pytest.mark.parametrize(("are_stalled", "status"), [(True, Status.FAILED), (False, Status.PASSED)])
+def test_retransmissions_of_a_stalled_ring_displace_neighbour_discovery(tmp_path, are_stalled, status):
+    text = beside_rings(are_stalled=are_stalled, tool="system")
+
+    assert run_scenario(write(tmp_path, text), backend="virtual", folder=tmp_path).status is status
 
 
 @pytest.mark.parametrize("name", WORKING)

@@ -4,7 +4,7 @@ import pytest
 
 from _mcast.analysis.verdicts.judge import judge_expectation
 from _mcast.analysis.verdicts.model import Status
-from support.scenarios.blocked_discovery import BLOCKED, WORKING
+from support.scenarios.blocked_discovery import BLOCKED, WORKING, beside_rings
 from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """
@@ -129,6 +129,12 @@ def test_pass_is_inconclusive_if_a_device_drops_neighbour_discovery(tmp_path, na
 @pytest.mark.parametrize("name", WORKING)
 def test_pass_remains_if_the_neighbour_is_resolved(tmp_path, name):
     assert predict_first(tmp_path, WORKING[name]).status is PASSED
+
+
+@pytest.mark.parametrize(("are_stalled", "status"), [(True, UNKNOWN), (False, PASSED)])
+def test_retransmissions_of_a_stalled_ring_count_against_a_rate_limit(tmp_path, are_stalled, status):
+    """With the installed corosync, Linux loses the unicast beside the stalled rings."""
+    assert predict_first(tmp_path, beside_rings(are_stalled=are_stalled)).status is status
 
 
 def test_cluster_needs_neighbour_discovery(tmp_path):

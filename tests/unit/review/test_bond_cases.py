@@ -7,6 +7,8 @@ from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode as Code
 from _mcast.engine.runner.predict import predict
 from _mcast.review.excess_losses import find_excess_losses
+from _mcast.review.other_runs import with_failing_run
+from _mcast.review.variations import Variations
 from tests.unit.review.small_runs import planned, reviewed_outcome
 
 MESH = {"mesh": ["n1", "n2"], "group": "239.1.1.1", "interval": "1s", "ttl": 4}
@@ -175,6 +177,24 @@ def test_repaired_member_can_lose_frames_as_it_rejoins(sender, fault, repair_s, 
         timeline = [{"at": "10s", fault: link}, {"at": f"{repair_s}s", repair: link}]
         codes |= withholding_codes(network, expectation, feed, timeline=timeline, duration="62s")
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+@pytest.mark.parametrize(("from_s", "codes"), [(13.1, {Code.RANDOM_OUTCOME}), (13.4, set())])
+def test_timers_are_reviewed_in_a_lab_that_the_model_cannot_run(from_s, codes):
+    bond = {"mode": "802.3ad", "on": ["sw", "sw"], "lacp_rate": "fast"}
+    nodes = {"n1": {"bond": bond}, "n2": {"on": "sw"}, "n3": {"on": "sw", "linux": {"commands": ["ip link"]}}}
+    variant, plan = planned(
+        network={"switches": {"sw": {"profile": "unmanaged"}}, "nodes": nodes},
+        traffic={"feed": MESH | {"interval": "100ms"}},
+        timeline=[{"at": "10s", "silence": {"between": ["n1.eno2", "sw"]}}],
+        expect=[{"deliver": "feed", "by": "unicast", "senders": "n1", "from": f"{from_s}s", "result": "all"}],
+        duration="15s",
+    )
+    variations = Variations(variant, plan)
+    lab = predict(variations.for_model().plan)
+    outcome = with_failing_run(lab.outcome, History(lab.records, plan), None, variations)
+    assert outcome.status is Status.PASSED
+    assert {item.code for item in outcome.counterexamples} == codes
 
 
 RESTART = [{"at": "46.4s", "restart_node": "n1"}]

@@ -3,6 +3,7 @@
 import math
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import product
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.storm_control import PortLimit
@@ -13,6 +14,10 @@ from .model import Hop
 from .path import path_between
 from .reasons import Evidence, root_cause, root_causes
 from .subject import TracedDatagram
+lazy from .tools.stalls import is_stalled
+
+_RETRANSMISSION_S = 0.01
+"""The mean interval between the retransmissions of a stalled ring. They come in bursts."""
 
 
 def with_storm_control(case: TracedDatagram, came_in: End, hop: Hop) -> Hop:
@@ -32,7 +37,7 @@ def trace_single_packet(case: TracedDatagram, end: End) -> tuple[float, str]:
     if not (limit := _limit_at(case, end)):
         return 1.0, ""
     packets = busy_s = arrivals_per_s = 0.0
-    for stream in (*case.network.plan.streams, *_tool_streams(case.network.plan)):
+    for stream in (*case.network.plan.streams, *_tool_streams(case.network.plan), *_retransmissions(case)):
         if count := stream.burst * _comes_in(case, stream, end):
             packets += count * (case.at_s - stream.start_s) / stream.period_s
             busy_s = max(busy_s, case.at_s - stream.start_s)
@@ -49,6 +54,19 @@ def _tool_streams(plan: Plan) -> Iterator[PlanStream]:
         for stream in tool.answers():
             clients = sum(stream.senders[0] in tool.peers_of(host) for host in tool.hosts)
             yield stream if tool.asks_group or tool.program == "corosync" else replace(stream, burst=clients)
+
+
+def _retransmissions(case: TracedDatagram) -> Iterator[PlanStream]:
+    """Yield the retransmissions and joins of each cluster node whose messages do not reach its whole ring."""
+    history = case.network.history
+    for cluster in (tool for tool in history.plan.tools if tool.program == "corosync"):
+        # The last messages of a run can still be waiting for the token.
+        last_s = min(cluster.stop_s, history.plan.duration_s) - cluster.period_s - cluster.uneven_s
+        for stream, sender in product(cluster.answers(), cluster.hosts):
+            message = replace(case, stream=stream, sender=sender, at_s=min(case.at_s, last_s))
+            peers = set(history.clusters.members(cluster.number, sender, case.at_s)) - {sender}
+            if any(is_stalled(replace(message, receiver=peer), cluster) for peer in peers):
+                yield replace(stream, senders=(sender,), period_s=_RETRANSMISSION_S)
 
 
 def _limit_at(case: TracedDatagram, end: End) -> float | None:

@@ -142,7 +142,10 @@ def _fills_bridge(history: History, bridge: str, version: int, from_s: float, un
                     min(_lost_bytes(history, [flow], name, at_s - timeout_s, at_s) for name in shares)
                 )
             else:
-                count = stream.sequence_at(at_s) - stream.sequence_at(at_s - timeout_s)
+                # A lab only counts the unicast datagrams of programs, so they may all be sent in one burst.
+                is_untimed = stream.number == history.unused_stream_number and stream.cast is Cast.UNICAST
+                start_s, end_s = (0.0, stream.stop_s) if is_untimed else (at_s - timeout_s, at_s)
+                count = stream.sequence_at(end_s) - stream.sequence_at(start_s)
                 sizes.append(count * share * _incomplete_bytes(flow.sizes))
         key = stream.name, stream.cast, flow.sender, stream.start_s  # the same for alternative streams
         used[key] = max(used.get(key, []), sizes, key=sum)

@@ -11,6 +11,7 @@ from _mcast.analysis.observations.schedule import first_due
 from _mcast.config.cluster import Transport
 from _mcast.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
 from _mcast.plan.types.model import Cast
+from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.cluster_pace import totem_mtu
 from _mcast.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
 from ..hosts import receiver_hop, tool_sender_hop
@@ -26,7 +27,7 @@ def trace_stall(case: TracedDatagram, cluster: PlanCorosync) -> LinkTrace | None
 
     Return None if there is no such packet.
     """
-    if not _is_stalled(case, cluster):
+    if not is_stalled(case, cluster):
         return None
     for size, purpose in _large_packets(cluster.on(case.sender)):
         trace = _trace(case, cluster, size)
@@ -41,7 +42,7 @@ def trace_stall(case: TracedDatagram, cluster: PlanCorosync) -> LinkTrace | None
     return None
 
 
-def _is_stalled(case: TracedDatagram, cluster: PlanCorosync) -> bool:
+def is_stalled(case: TracedDatagram, cluster: PlanTool) -> bool:
     """Return whether the receiver has lost more of the next messages than can be waiting for the token."""
     flow = case.network.history.flow(case.stream.number, case.sender)
     start = first_due(case.stream, case.at_s)

@@ -22,7 +22,7 @@ from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectProgram, 
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
 from ..paths import networks_until, reachable_switches
-lazy from .program_fragments import program_streams
+lazy from .program_fragments import observable_streams, program_streams
 
 _REASON = (
     "the firewall of {} treats the fragments of {} differently on Linux 6.1 to 6.18, where nft reads "
@@ -39,7 +39,8 @@ def evaluated_flows(
     if tool is not None:
         streams = [replace(stream, size=tool.largest_payload) for stream in tool.answers()]
     elif isinstance(expectation, ExpectProgram):
-        streams = list(program_streams(history, expectation.until_s))
+        streams = list(observable_streams(history, expectation.until_s))
+        streams += program_streams(history, expectation.until_s)
     for flow in fragmented_flows(history.plan, streams):
         if subject is not None and subject.audience is Audience.NAMED:
             yield replace(flow, receivers=tuple(name for name in subject.names if name != flow.sender))

@@ -1,6 +1,6 @@
-"""Describe the fragmented datagrams that user programs have sent as streams."""
+"""Describe the fragmented datagrams that user programs have sent or can receive as streams."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import chain, product
 
@@ -17,6 +17,18 @@ _INSTANT_S = 1e-3
 _DEFAULT_TTL = 64
 
 
+def observable_streams(history: History, until_s: float) -> Iterator[PlanStream]:
+    """Yield the planned streams that begin before ``until_s``, with the hosts whose programs joined them."""
+    for stream in history.plan.streams:
+        if stream.start_s < min(stream.stop_s, until_s):
+            listeners = (log.host for log in _members(history.multicast.values(), str(stream.group)))
+            yield replace(stream, receivers=(*stream.receivers, *listeners))
+
+
+def _members(logs: Iterable[MulticastLog], group: str) -> Iterator[MulticastLog]:
+    return (log for log in logs if any(group in sample.groups for sample in log.samples))
+
+
 def program_streams(history: History, until_s: float) -> Iterator[PlanStream]:
     """Yield the streams that begin before ``until_s`` and may exceed their sender's MTU."""
     network = NetworkState(history)
@@ -28,7 +40,7 @@ def program_streams(history: History, until_s: float) -> Iterator[PlanStream]:
                 continue
             if (derived := ObservedDatagram(network, seen, log.host).as_stream(has_arrived=True)) is None:
                 continue
-            members = (other for other in others if any(seen.group in item.groups for item in other.samples))
+            members = _members(others, seen.group)
             yield replace(
                 derived[1],
                 receivers=tuple(ObservedDatagram(network, seen, other.host).target.name for other in members),
