@@ -133,7 +133,7 @@ def _failures(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tup
     """Yield each verdict that fails in one of the cases, but not with the nominal timers."""
     for case, outcome in _predict_cases(variations, cases):
         if failed_expectations(outcome):
-            nominal = predict_or_interrupt(variations.plan).outcome
+            nominal = predict_or_interrupt(variations.plan, verdicts_only=True).outcome
             for verdict, usual in zip(outcome.verdicts, nominal.verdicts, strict=False):
                 if verdict.status is Status.FAILED and usual.status is not Status.FAILED:
                     yield case, verdict
@@ -161,4 +161,4 @@ def _predict_cases(variations: Variations, cases: Iterable[BondCase]) -> Iterato
         plan = _plan_case(variations, case)
         if plan not in tried:
             tried.append(plan)
-            yield case, predict_or_interrupt(plan).outcome
+            yield case, predict_or_interrupt(plan, verdicts_only=True).outcome

@@ -69,7 +69,7 @@ def _try_variations(
 ) -> Iterator[Assumption]:
     seeds = range(plan.seed, plan.seed + _MIN_SEEDS)
     for (condition, varied), seed in product(variations, seeds):
-        for verdict in predict_or_interrupt(replace(varied, seed=seed)).outcome.verdicts:
+        for verdict in predict_or_interrupt(replace(varied, seed=seed), verdicts_only=True).outcome.verdicts:
             if verdict.status is Status.FAILED:
                 reason = f"this expectation fails {condition} ({verdict.got}); {remedy}"
                 yield as_counterexample(random_outcome(plan, verdict, reason, cause))
@@ -80,7 +80,7 @@ def _try_seeds(predicted: Outcome) -> Iterator[Assumption]:
     for count, seed in enumerate(range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS)):
         if events > _MAX_EVENTS and count >= _MIN_SEEDS:
             return
-        prediction = predict_or_interrupt(replace(plan, seed=seed))
+        prediction = predict_or_interrupt(replace(plan, seed=seed), verdicts_only=True)
         events += prediction.events
         for passed, verdict in zip(predicted.verdicts, prediction.outcome.verdicts, strict=False):
             # A report's delay can also decide whether neighbour discovery works.

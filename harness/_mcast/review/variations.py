@@ -58,7 +58,7 @@ class Variations:
         plan = self.plan_with(settings)
         if plan is None:
             return None
-        failed = failed_expectations(predict_or_interrupt(plan).outcome)
+        failed = failed_expectations(predict_or_interrupt(plan, verdicts_only=True).outcome)
         if failed and predict_or_interrupt(self.plan).outcome.status is Status.PASSED:
             return failed[0].where.line
         return None

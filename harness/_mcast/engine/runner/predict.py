@@ -42,11 +42,13 @@ def predict(
     listen: Listener = ignore,
     key: str = "",
     explains_fault: bool = False,
+    verdicts_only: bool = False,
 ) -> Prediction:
     """Run a plan in virtual time and evaluate it.
 
     Errors and KeyboardInterrupt are reported in the outcome. ``backend`` may name any simulated backend.
-    Raises ValueError if it names a backend that builds labs.
+    Raises ValueError if it names a backend that builds labs. ``verdicts_only`` saves time by omitting the
+    verdicts' assumptions and the plan's digest.
     """
     began_s = time.monotonic()
     chosen = create(backend)
@@ -67,6 +69,7 @@ def predict(
         folder=None,
         began_s=began_s,
         explains_fault=explains_fault,
+        verdicts_only=verdicts_only,
     )
     broke = watch.run(Options(folder=Path()))
     prediction = Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))
@@ -75,9 +78,9 @@ def predict(
     return prediction
 
 
-def predict_or_interrupt(plan: Plan, backend: str = MODEL) -> Prediction:
+def predict_or_interrupt(plan: Plan, backend: str = MODEL, *, verdicts_only: bool = False) -> Prediction:
     """Like ``predict``, but raise KeyboardInterrupt if the prediction is interrupted."""
-    prediction = predict(plan, backend=backend)
+    prediction = predict(plan, backend=backend, verdicts_only=verdicts_only)
     if prediction.outcome.interrupted:
         raise KeyboardInterrupt
     return prediction

@@ -20,7 +20,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Ended, HostDisturbance, Phase, Record, Remark, Started
 from _mcast.analysis.verdicts.crashes import describe_crashes
 from _mcast.analysis.verdicts.host_load import describe_aborts
-from _mcast.analysis.verdicts.judge import judge_history, overall
+from _mcast.analysis.verdicts.judge import judge_expectation, judge_history, overall
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
 from _mcast.errors import HarnessError, HostError, LabError
@@ -96,10 +96,12 @@ class RunMonitor:
         folder: Path | None,
         began_s: float,
         explains_fault: bool = False,
+        verdicts_only: bool = False,
         progress_every_s: float = PROGRESS_EVERY_S,
     ) -> None:
         self._progress_every_s = progress_every_s
         self._explains_fault = explains_fault
+        self._verdicts_only = verdicts_only
         self._plan = plan
         self._backend = backend
         self._keeper = keeper
@@ -140,7 +142,8 @@ class RunMonitor:
 
     def start(self) -> None:
         """Write the first record."""
-        self._keeper.write(_started(self._plan, self._backend))
+        plan_digest = "" if self._verdicts_only else digest(self._plan)
+        self._keeper.write(_started(self._plan, self._backend, plan_digest))
 
     def emit(self, record: Record) -> None:
         """Handle one record from the backend."""
@@ -207,7 +210,10 @@ class RunMonitor:
         missing: Iterable[str] = ()
         if not interrupted and (error is None or runs_real_programs(plan)):
             history = History(self._keeper.records, plan)
-            verdicts = judge_history(history, plan.expectations) if error is None else ()
+            if error is None and self._verdicts_only:
+                verdicts = tuple(judge_expectation(history, item) for item in plan.expectations)
+            elif error is None:
+                verdicts = judge_history(history, plan.expectations)
             fault = _describe_fault(history)
             fault_cause = find_fault_cause(history, verdicts) if self._explains_fault else ""
             is_pass_doubtful = bool(self._impaired) and may_pass_through_stall(history)
@@ -291,7 +297,7 @@ def _kernel(backend: Backend) -> str:
     return "" if backend.virtual else getattr(backend, "kernel", "") or platform.release()
 
 
-def _started(plan: Plan, backend: Backend) -> Started:
+def _started(plan: Plan, backend: Backend, plan_digest: str) -> Started:
     """Build the first record of a run."""
     return Started(
         scenario=str(plan.file),
@@ -302,6 +308,6 @@ def _started(plan: Plan, backend: Backend) -> Started:
         kernel=_kernel(backend),
         version=multicast_harness.__version__,
         wall_clock="" if is_cpu_bound(backend) else datetime.now(tz=UTC).isoformat(timespec="milliseconds"),
-        plan_digest=digest(plan),
+        plan_digest=plan_digest,
         resolves_neighbours=not backend.virtual and resolves_neighbours(plan),
     )
