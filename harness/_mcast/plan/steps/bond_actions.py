@@ -188,9 +188,7 @@ def _failover_action(
 
 def _reports(bond: PlannedBond, nodes: Sequence[str], at_s: float, line: int) -> Iterator[Action]:
     for after_s, change in _report_changes(nodes, bond.written.resend_igmp):
-        yield Action(
-            at_s=round(at_s + after_s, 9), kind=change.kind, text=change.text, line=line, target=change.target
-        )
+        yield change.to_action(round(at_s + after_s, 9), line)
 
 
 def resent_reports(aggregate: Aggregate, hosts: Iterable[PlanHost]) -> Iterator[tuple[float, Change]]:

@@ -9,7 +9,7 @@ from ..types.by_protocol import NEITHER, ByProtocol
 from ..types.connections import AddressMove
 from ..types.devices import HostCommand, HostFiles
 from ..types.live_ports import LivePort
-from ..types.model import ActionKind, End, Forgery, ImpairedEnd, PlanSwitch
+from ..types.model import Action, ActionKind, End, Forgery, ImpairedEnd, PlanSwitch
 from ..types.partitions import Partition
 from ..types.programs import ProgramControl
 
@@ -45,3 +45,29 @@ class Change:
 
     A step that repeats has several offsets.
     """
+
+    def to_action(self, at_s: float, line: int, name: str | None = None) -> Action:
+        """Return the action that makes the change at a time. ``line`` and ``name`` identify its step."""
+        return Action(
+            at_s=at_s,
+            kind=self.kind,
+            text=self.text,
+            line=line,
+            name=name,
+            target=self.target,
+            ends=self.ends,
+            impaired=self.impaired,
+            behaviour=self.configured.each(lambda after: after.behaviour),
+            partitions=self.partitions,
+            dialect=self.dialect,
+            stream=self.stream,
+            forgery=self.forgery,
+            program=self.program,
+            commands=self.commands,
+            files=self.files,
+            image=self.image,
+            switches=self.switches,
+            live_ports=self.live_ports,
+            storm=self.storm,
+            move=self.move,
+        )

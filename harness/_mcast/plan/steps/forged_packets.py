@@ -1,7 +1,7 @@
 """Resolve ``forge`` timeline steps, which inject crafted packets, to complete packets and send times."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.membership import (
@@ -29,7 +29,9 @@ from _mcast.scenario.source.duration import text as seconds
 from ..resolve.addresses import mac_bytes
 from ..resolve.names import ErrorCollector, Loc
 from ..resolve.times import TimeResolver
-from ..types.model import Forgery, PlanHost, PlanSwitch
+from ..topology.network import PlannedNetwork
+from ..types.model import ActionKind, Forgery, PlanHost
+from .changes import Change
 
 MAX_REPETITIONS = 10_000
 """The maximum number of times that a "forge" step can repeat.
@@ -46,30 +48,12 @@ _RECORD_TYPES = {
 }
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ForgedStep:
-    """A forged packet, its description, and its send times in seconds after the time of the step."""
-
-    target: str
-    text: str
-    forgery: Forgery
-    after_s: tuple[float, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Devices:
-    """Lookup tables for forging packets: hosts by name, and MAC addresses by IP address."""
-
-    hosts: dict[str, PlanHost]
-    macs: dict[Address, str]
-
-
-def macs(hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch]) -> dict[Address, str]:
+def _macs(network: PlannedNetwork) -> dict[Address, str]:
     """Map every IP address of the network's devices to its MAC address."""
     found: dict[Address, str] = {}
-    for host in hosts:
+    for host in network.hosts:
         found |= dict.fromkeys(host.ip_addresses, host.mac)
-    for switch in switches:
+    for switch in network.switches:
         found[switch.address] = switch.mac
         if Dialect.MLD in switch.querier_ready:
             found[switch.querier_ready[Dialect.MLD].address] = switch.mac
@@ -77,13 +61,18 @@ def macs(hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch]) -> dict[Addr
 
 
 def read_forge(
-    written: Forge, at_s: float, devices: Devices, times: TimeResolver, loc: Loc, errors: ErrorCollector
-) -> ForgedStep | None:
+    written: Forge,
+    at_s: float,
+    network: PlannedNetwork,
+    times: TimeResolver,
+    loc: Loc,
+    errors: ErrorCollector,
+) -> Change | None:
     """Resolve a ``forge`` timeline step, which injects a crafted packet.
 
     Return None if the step is invalid.
     """
-    host = devices.hosts.get(written.node)
+    host = {host.name: host for host in network.hosts}.get(written.node)
     if host is None:
         return None
     here = (*loc, written.message)
@@ -101,7 +90,7 @@ def read_forge(
             forgery, destination=packet.destination, hops=packet.ttl, router_alert=packet.router_alert
         )
     if forgery.destination is not None and not forgery.destination.is_multicast:
-        mac = devices.macs.get(forgery.destination)
+        mac = _macs(network).get(forgery.destination)
         if mac is None:
             text = (
                 f"the destination {forgery.destination} is neither a multicast group nor the address of a "
@@ -110,7 +99,8 @@ def read_forge(
             errors.add((*here, "destination"), text)
             return None
         forgery = replace(forgery, destination_mac=mac)
-    return ForgedStep(target=host.name, text=_text(host, forgery), forgery=forgery, after_s=after_s)
+    text = _text(host, forgery)
+    return Change(kind=ActionKind.FORGE, text=text, target=host.name, forgery=forgery, after_s=after_s)
 
 
 def _default_source(host: PlanHost, dialect: Dialect) -> Address:
@@ -175,19 +165,15 @@ def _message(frame: ForgedPacket, source: Address) -> Message | Hello:
             )
         case ForgedReport(has_records=True):
             kind = _RECORD_TYPES[frame.record or ("allow" if frame.sources else "to-exclude")]
-            return RecordReport(records=(_record(kind, frame.group, frame.sources),))
+            return RecordReport(records=(GroupRecord(type=kind, group=frame.group, sources=frame.sources),))
         case ForgedReport():
             return Report(version=frame.spoken_version, group=frame.group)
         case ForgedLeave(has_records=True):
-            return RecordReport(records=(_record(RecordType.TO_IN, frame.group),))
+            return RecordReport(records=(GroupRecord(type=RecordType.TO_IN, group=frame.group, sources=()),))
         case ForgedLeave():
             return Leave(group=frame.group)
         case _:
             raise AssertionError(frame)
-
-
-def _record(kind: RecordType, group: Address, sources: tuple[Address, ...] = ()) -> GroupRecord:
-    return GroupRecord(type=kind, group=group, sources=sources)
 
 
 def _text(host: PlanHost, forgery: Forgery) -> str:

@@ -34,7 +34,7 @@ from .address_steps import AddressSteps
 from .bond_actions import bond_actions
 from .cable_steps import LinkSteps
 from .changes import Change
-from .forged_packets import Devices, macs, read_forge
+from .forged_packets import read_forge
 from .interface_steps import InterfaceSteps
 from .late_start import StartupStep
 from .no_ops import NoOpDetector
@@ -115,7 +115,7 @@ class Timeline:
     def read(self, variant: LoadedVariant) -> tuple[Action, ...]:
         """Return all actions sorted by time. Simultaneous steps stay in file order."""
         actions = [
-            _link_action(self._in_union(change), 0.0, variant.where(loc).line)
+            self._in_union(change).to_action(0.0, variant.where(loc).line)
             for loc, change in self._cables.start(variant.scenario.speed)
         ]
         if self._silent is not None:
@@ -139,33 +139,12 @@ class Timeline:
         for at_s, loc, step in sorted(timed, key=lambda entry: entry[0]):
             actions.extend(self._tree_actions(at_s))
             actions.extend(self._aggregate_actions(at_s, variant))
+            line = variant.where(loc).line
             for done, after_s in self._timed(step, at_s, end_s, loc):
-                action = Action(
-                    at_s=round(at_s + after_s, 9),
-                    kind=done.kind,
-                    text=done.text,
-                    line=variant.where(loc).line,
-                    name=None if after_s else step.name,
-                    target=done.target,
-                    ends=done.ends,
-                    impaired=done.impaired,
-                    partitions=done.partitions,
-                    behaviour=done.configured.each(lambda after: after.behaviour),
-                    dialect=done.dialect,
-                    stream=done.stream,
-                    forgery=done.forgery,
-                    program=done.program,
-                    commands=done.commands,
-                    files=done.files,
-                    image=done.image,
-                    switches=done.switches,
-                    live_ports=done.live_ports,
-                    storm=done.storm,
-                    move=done.move,
-                )
+                action = done.to_action(round(at_s + after_s, 9), line, None if after_s else step.name)
                 actions.extend(self._with_tree(action, loc))
             if self._configure is not None:
-                self._configure.finish_step(at_s, loc, variant.where(loc).line)
+                self._configure.finish_step(at_s, loc, line)
         actions.extend(self._tree_actions(math.inf if end_s is None else end_s))
         actions.extend(self._aggregate_actions(math.inf, variant))
         actions.extend(self._bond_actions(tuple(actions)))
@@ -186,7 +165,7 @@ class Timeline:
         or recover.
         """
         for moment_s, loc, done in self._cables.until(at_s):
-            yield _link_action(self._in_union(done), moment_s, variant.where(loc).line)
+            yield self._in_union(done).to_action(moment_s, variant.where(loc).line)
 
     def _timed(
         self, step: Step, at_s: float, end_s: float | None, loc: Loc
@@ -215,7 +194,7 @@ class Timeline:
     def _storm_actions(self, cause: Action) -> list[Action]:
         assert self._silent is not None
         changes = map(self._in_union, self._silent.update_storms())
-        return [_link_action(change, cause.at_s, cause.line) for change in changes]
+        return [change.to_action(cause.at_s, cause.line) for change in changes]
 
     def _with_tree(self, action: Action, loc: Loc) -> tuple[Action, ...]:
         """Return an action followed by the spanning tree actions that it triggers."""
@@ -331,18 +310,7 @@ class Timeline:
         if not self._names.known("node", forge.node, self._names.hosts, (*loc, "node"), self._errors):
             return None
         forge = forge.model_copy(update={"node": self._names.canonical(forge.node)})
-        hosts = {host.name: host for host in self._network.hosts}
-        devices = Devices(hosts=hosts, macs=macs(self._network.hosts, self._network.switches))
-        forged = read_forge(forge, at_s, devices, self._times, loc, self._errors)
-        if forged is None:
-            return None
-        return Change(
-            kind=ActionKind.FORGE,
-            text=forged.text,
-            target=forged.target,
-            forgery=forged.forgery,
-            after_s=forged.after_s,
-        )
+        return read_forge(forge, at_s, self._network, self._times, loc, self._errors)
 
     def _program(self, step: Step, loc: Loc) -> tuple[Change, ...]:
         changes = _program_changes(step, self._programs, loc, self._names, self._errors)
@@ -429,20 +397,6 @@ class Timeline:
     def warnings(self) -> tuple[PlanWarning, ...]:
         """A warning for each step that has no effect, and for each loop."""
         return (*self._idle.warnings, *self._cables.loops.warnings)
-
-
-def _link_action(change: Change, at_s: float, line: int) -> Action:
-    """Return the action for a change to a link that no timeline step makes directly."""
-    return Action(
-        at_s=at_s,
-        kind=change.kind,
-        text=change.text,
-        line=line,
-        target=change.target,
-        ends=change.ends,
-        impaired=change.impaired,
-        storm=change.storm,
-    )
 
 
 # Timeline steps that start and signal the user's programs.
