@@ -346,19 +346,11 @@ def _plan_devices(
         names = model.names
     runs_programs = is_test or bool(origin.scenario.programs)
     network = plan_network(
-        scenario.network,
-        names,
-        errors,
-        variant.profiles,
-        model,
-        runs_programs=runs_programs,
-        bond_case=origin.bond_case,
+        variant, names, errors, model, runs_programs=runs_programs, bond_case=origin.bond_case
     )
     ipv6 = ipv6 or has_ipv6(scenario)
     if ipv6 or scenario.network.has_link_local_addresses(runs_programs=runs_programs):
-        network = with_ipv6(
-            network, scenario.network, names, errors, variant.profiles, is_link_local=not ipv6
-        )
+        network = with_ipv6(network, variant, names, errors, is_link_local=not ipv6)
     return names, network
 
 

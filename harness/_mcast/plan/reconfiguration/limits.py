@@ -7,7 +7,7 @@ from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.network_changes import ValueChange, step_tree
 from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.links import SpanningTree
-from _mcast.scenario.source import Mapping, Node, closest, find
+from _mcast.scenario.source import Mapping, Node, closest, entries_of, find
 from ..resolve.device_names import is_cable
 from ..topology.network import PlannedNetwork
 from ..topology.ports import Place
@@ -52,23 +52,16 @@ def check_written_change(network: Node, changes: Mapping, values: Sequence[Value
 
 def _unknown_devices(network: Node, changes: Mapping) -> Iterator[Problem]:
     for section, kind in _KINDS.items():
-        known = _entries(network, section)
-        for name, change in _entries(changes, section).items():
+        known = entries_of(network, section)
+        for name, change in entries_of(changes, section).items():
             if name not in known:
                 yield find(changes, (section, name), key=True).problem(_unknown(kind, name, list(known)))
                 continue
-            nics = _entries(known[name], "nics")
-            for nic in _entries(change, "nics"):
+            nics = entries_of(known[name], "nics")
+            for nic in entries_of(change, "nics"):
                 if nic not in nics:
                     position = find(changes, (section, name, "nics", nic), key=True)
                     yield position.problem(_unknown("interface", nic, list(nics)))
-
-
-def _entries(node: Node, key: str) -> dict[str, Node]:
-    section = node.get(key) if isinstance(node, Mapping) else None
-    if not isinstance(section, Mapping):
-        return {}
-    return {name.text: value for name, value in section.entries}
 
 
 def _unknown(kind: str, name: str, known: Sequence[str]) -> str:

@@ -197,18 +197,10 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
         variant, names = state.variant, model.names
         with _errors_at(state.changes):
             network = plan_network(
-                variant.scenario.network,
-                names,
-                errors,
-                variant.profiles,
-                model,
-                runs_programs=runs_programs,
-                bond_case=origin.bond_case,
+                variant, names, errors, model, runs_programs=runs_programs, bond_case=origin.bond_case
             )
             if ipv6 or origin.scenario.network.has_link_local_addresses(runs_programs=runs_programs):
-                network = with_ipv6(
-                    network, variant.scenario.network, names, errors, variant.profiles, is_link_local=not ipv6
-                )
+                network = with_ipv6(network, variant, names, errors, is_link_local=not ipv6)
             errors.raise_all()
         assumptions = tuple(errors.assumptions)
         planned.append(PlannedState(variant=variant, names=names, network=network, assumptions=assumptions))
@@ -218,8 +210,7 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
 def _switches_with_vlans(written: Sequence[_WrittenState]) -> set[str]:
     found = set()
     for state in written:
-        network = state.variant.scenario.network
-        for name, switch in (*network.switches.items(), *network.bridges.items()):
+        for _, name, switch in state.variant.scenario.network.switch_entries():
             if uses_vlans(switch):
                 found.add(name)
     return found

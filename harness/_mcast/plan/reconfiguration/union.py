@@ -12,7 +12,7 @@ from ..topology.bonds import HOST_PORT
 from ..topology.links import link_cable
 from ..topology.network import PlannedNetwork
 from ..topology.ports import Place
-from ..topology.spanning_tree import SpanningTree, TreeSettings
+from ..topology.spanning_tree import TreeSettings, with_blocked_links
 from ..types.devices import End, PlanHost, PlanLink, PlanSwitch, Port
 from ..types.network_states import ConfigureStep, HostPlace, NetworkState
 from .host_devices import plan_host_devices
@@ -142,14 +142,7 @@ class NetworkUnion:
                     up = network is self.initial.network and (link.up or link.blocked)
                     ranked[key] = ranks[loc], replace(link, up=up, blocked=False)
         links = [link for _, link in sorted(ranked.values(), key=lambda entry: entry[0])]
-        settings = self.tree_in(self.initial)
-        if settings is None:
-            return tuple(links)
-        forwarding = SpanningTree.from_links(self.initial.names.domains, links, settings).forwarding
-        for number, link in enumerate(links):
-            if link.up and number not in forwarding:
-                links[number] = replace(link, up=False, blocked=True)
-        return tuple(links)
+        return with_blocked_links(self.initial.names.domains, links, self.tree_in(self.initial))
 
     def _common_host_links(self) -> frozenset[Place]:
         """Return the ends of the links that the spanning tree ignores in every state that has them."""

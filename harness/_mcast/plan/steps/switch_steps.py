@@ -9,7 +9,6 @@ from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.configure import Configure
 from _mcast.scenario.sections.switches import MldSettings
 from _mcast.scenario.sections.timeline import SetSwitch
-from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..settings.behaviour import NamedPorts, SwitchConfiguration, apply_settings, describe_settings
 from ..settings.mld import SHARED_SETTINGS_PLATFORMS, derive_mld_from_igmp, shares_settings
@@ -159,16 +158,9 @@ class SwitchSteps:
         shared = self.vlan_snooping.shared(name)
         if shared is not None and reject_per_vlan_settings(shared, settings, loc, self._errors):
             return ()
-        named = ports_named_in(
-            name,
-            tuple(port for switch in switches for port in switch.ports),
-            settings,
-            loc,
-            self._errors,
-            several=self._names.several,
-            complete=self._network.complete,
-            declared=self._names.ports.get(chassis_of(name), ()),
-        )
+        ports = tuple(port for switch in switches for port in switch.ports)
+        complete = self._network.complete
+        named = ports_named_in(name, ports, settings, loc, self._names, self._errors, complete=complete)
         for switch in switches:
             self._history.add(switch.name, settings)
         changes = (self._set_one(switch, switches, settings, named, loc) for switch in switches)

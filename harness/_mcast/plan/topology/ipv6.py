@@ -5,30 +5,30 @@ scenarios are planned without IPv6, except that switches use MLD if the hosts ha
 """
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from ipaddress import IPv6Address
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.ipv6 import MIN_MTU
+from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.model import Scenario
-from _mcast.scenario.profiles import Profile, load
+from _mcast.scenario.profiles import load
 from _mcast.scenario.sections.expectations import Expectation, Queries, RouterState, SwitchState
-from _mcast.scenario.sections.network import Network, Nodes, Router
-from _mcast.scenario.sections.queriers import MldQuerier
+from _mcast.scenario.sections.network import Network, Nodes
 from _mcast.scenario.sections.switches import MldSettings, Switch, SwitchSettings, Vlan
 from _mcast.scenario.sections.timeline import Step
 from _mcast.scenario.sections.traffic import version_of
 from ..resolve.addresses6 import link_local, node6, router6, usable6
 from ..resolve.device_names import domain_name
 from ..resolve.names import ErrorCollector, Loc, Names
-from ..settings.behaviour import SwitchConfiguration, router_querier
+from ..settings.behaviour import SwitchConfiguration
 from ..settings.emulated_hosts import emulated_mld
 from ..settings.mld import apply_mld_settings, mld_factory_defaults, shares_settings
-from ..types.model import HostQuerier, PeerKind, PlanHost, PlanSwitch
-from .interfaces import list_node_interfaces
-from .network import PlannedNetwork
+from ..types.model import PeerKind, PlanHost, PlanSwitch
+from .interfaces import NodeInterface, list_node_interfaces
+from .network import PlannedNetwork, with_querier
 from .port_names import ports_named_in
-from .routers import list_router_interfaces
+from .routers import RouterInterface, list_router_interfaces
 from .vlans import settings_of
 
 
@@ -37,7 +37,7 @@ def has_ipv6(scenario: Scenario) -> bool:
     network = scenario.network
     return (
         any(version_of(traffic) == 6 for traffic in scenario.traffic.values())
-        or any(_sets_mld(switch) for switch in (*network.switches.values(), *network.bridges.values()))
+        or any(_sets_mld(switch) for _, _, switch in network.switch_entries())
         or any(vxlan.group.version == 6 for vxlan in network.vxlans.values())
         or any(_node_uses_ipv6(nodes) for nodes in network.nodes.values())
         or any(
@@ -79,10 +79,9 @@ def _expectation_uses_mld(expectation: Expectation) -> bool:
 
 def with_ipv6(
     planned: PlannedNetwork,
-    network: Network,
+    variant: LoadedVariant,
     names: Names,
     errors: ErrorCollector,
-    own: Mapping[str, Profile],
     *,
     is_link_local: bool,
 ) -> PlannedNetwork:
@@ -91,15 +90,18 @@ def with_ipv6(
     If ``is_link_local`` is true, configure only the switches that snoop MLD or share their IGMP settings.
     Validation errors are collected, and the devices that have errors are left without IPv6.
     """
-    hosts = planned.hosts
+    network, hosts = variant.scenario.network, planned.hosts
     if not is_link_local:
-        _check_mtus(hosts, network, names, errors)
-        hosts = tuple(_hosts(hosts, network, names, errors))
-        _check_addresses(hosts, network, names, errors)
+        written: _Interfaces = {each.name: each for each in list_node_interfaces(network, names)} | {
+            each.name: each for each in list_router_interfaces(network)
+        }
+        _check_mtus(hosts, written, errors)
+        hosts = tuple(_hosts(hosts, written, network, errors))
+        _check_addresses(hosts, written, network, errors)
     with_mld = {switch.name for switch in planned.switches if not is_link_local or shares_settings(switch)}
     configured = planned.configured | {
         name: planned.configured[name] | {Dialect.MLD: mld}
-        for name, mld in _switches(planned, network, names, errors, own)
+        for name, mld in _switches(planned, variant, names, errors)
         if name in with_mld or mld.behaviour.snooping
     }
     switches = tuple(
@@ -116,32 +118,12 @@ def with_ipv6(
 # --- hosts --------------------------------------------------------------------------------------------------
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _HostEntry:
-    """A host's definition in the scenario file, with the location of the definition.
-
-    If the definition creates several hosts with ``count``, ``index`` is this host's position among those
-    hosts.
-    """
-
-    entry: Nodes | Router
-    loc: Loc
-    index: int
+_Interfaces = Mapping[str, NodeInterface | RouterInterface]
+"""The definition of each host in the scenario file, by the host's name."""
 
 
-def _host_entries(network: Network, names: Names) -> dict[str, _HostEntry]:
-    found = {
-        interface.name: _HostEntry(entry=interface.entry, loc=interface.loc, index=interface.index)
-        for interface in list_node_interfaces(network, names)
-    }
-    for router in list_router_interfaces(network):
-        found[router.name] = _HostEntry(entry=router.entry, loc=router.loc, index=0)
-    return found
-
-
-def _check_mtus(hosts: tuple[PlanHost, ...], network: Network, names: Names, errors: ErrorCollector) -> None:
+def _check_mtus(hosts: tuple[PlanHost, ...], written: _Interfaces, errors: ErrorCollector) -> None:
     """Check that every host's MTU is large enough for IPv6, which is enabled on all hosts."""
-    written = _host_entries(network, names)
     small: dict[Loc, str] = {}
     for host in hosts:
         if host.mtu < MIN_MTU:
@@ -156,16 +138,13 @@ def _check_mtus(hosts: tuple[PlanHost, ...], network: Network, names: Names, err
 
 
 def _hosts(
-    hosts: tuple[PlanHost, ...], network: Network, names: Names, errors: ErrorCollector
+    hosts: tuple[PlanHost, ...], written: _Interfaces, network: Network, errors: ErrorCollector
 ) -> Iterable[PlanHost]:
-    written = _host_entries(network, names)
     for host in hosts:
         own = written[host.name]
         automatic = node6 if host.kind is PeerKind.NODE else router6
-        first = own.entry.address6
-        address6 = (
-            automatic(network.subnet6, host.number) if first is None else _offset_address(first, own.index)
-        )
+        first, index = own.entry.address6, own.index if isinstance(own, NodeInterface) else 0
+        address6 = automatic(network.subnet6, host.number) if first is None else _offset_address(first, index)
         addressed = replace(host, address6=address6, link_local=link_local(host.mac))
         querier = own.entry.mld_querier
         if isinstance(own.entry, Nodes):
@@ -177,24 +156,8 @@ def _hosts(
                 addressed = replace(addressed, emulated=machines)
         elif "mld_querier" not in own.entry.model_fields_set:
             querier = own.entry.forwarding == "members" or own.entry.proxy is not None
-        yield _with_querier(addressed, querier, own.loc, errors)
-
-
-def _with_querier(
-    host: PlanHost, setting: MldQuerier | bool | None, loc: Loc, errors: ErrorCollector
-) -> PlanHost:
-    """Return the host with an MLD querier added if the scenario configures a querier for it."""
-    if setting is None:
-        return host
-    try:
-        querier = router_querier(
-            setting, mac=host.mac, address=link_local(host.mac), prefix_length=64, dialect=Dialect.MLD
-        )
-    except ValueError as error:
-        errors.add((*loc, "mld_querier"), str(error))
-        return host
-    own = HostQuerier(config=querier, on=setting is not False)
-    return replace(host, querier=host.querier | {Dialect.MLD: own})
+        loc = (*own.loc, "mld_querier")
+        yield from with_querier(addressed, querier, Dialect.MLD, loc, network, errors) or (addressed,)
 
 
 def _offset_address(address: IPv6Address, steps: int) -> IPv6Address:
@@ -202,10 +165,9 @@ def _offset_address(address: IPv6Address, steps: int) -> IPv6Address:
 
 
 def _check_addresses(
-    hosts: tuple[PlanHost, ...], network: Network, names: Names, errors: ErrorCollector
+    hosts: tuple[PlanHost, ...], written: _Interfaces, network: Network, errors: ErrorCollector
 ) -> None:
     """Check that the hosts' IPv6 addresses are unique and inside the subnet."""
-    written = _host_entries(network, names)
     holders: dict[IPv6Address, str] = {}
     for host in hosts:
         if host.address6 is None:
@@ -231,18 +193,14 @@ def _check_addresses(
 
 
 def _switches(
-    planned: PlannedNetwork,
-    network: Network,
-    names: Names,
-    errors: ErrorCollector,
-    own: Mapping[str, Profile],
+    planned: PlannedNetwork, variant: LoadedVariant, names: Names, errors: ErrorCollector
 ) -> Iterable[tuple[str, SwitchConfiguration]]:
-    layers = _settings(network, names)
+    layers = _settings(variant.scenario.network, names)
     by_chassis: dict[str, list[PlanSwitch]] = {}
     for switch in planned.switches:
         by_chassis.setdefault(switch.chassis, []).append(switch)
     for switch in planned.switches:
-        profile = own.get(switch.profile) or load(switch.profile)
+        profile = variant.profiles.get(switch.profile) or load(switch.profile)
         written = layers.get(switch.name, ())
         filtering = [layer.source_filtering for layer, _ in written if layer.source_filtering is not None]
         # VLANs that share a querier also share its link-local address.
@@ -276,14 +234,9 @@ def _switches(
 
 def _settings(network: Network, names: Names) -> dict[str, tuple[tuple[SwitchSettings, Loc], ...]]:
     found: dict[str, tuple[tuple[SwitchSettings, Loc], ...]] = {}
-    for section, switches in (("switches", network.switches), ("bridges", network.bridges)):
-        for name, switch in switches.items():
-            made = [
-                (device, vlan)
-                for device in names.several.get(name, (name,))
-                for vlan in names.vlans.get(device, (None,))
-            ]
-            for device, vlan in made:
+    for section, name, switch in network.switch_entries():
+        for device in names.several.get(name, (name,)):
+            for vlan in names.vlans.get(device, (None,)):
                 found[domain_name(device, vlan)] = settings_of(switch, vlan, ("network", section, name))
     return found
 
@@ -306,16 +259,9 @@ def resolve_mld_settings(
     ``complete`` is true, which means that no device was omitted because of errors.
     """
     before = len(errors)
-    named = ports_named_in(
-        switch.name if len(among) == 1 else switch.chassis,
-        tuple(port for vlan in among for port in vlan.ports),
-        settings,
-        loc,
-        errors,
-        several=names.several,
-        complete=complete,
-        declared=names.ports.get(switch.chassis, ()),
-    )
+    name = switch.name if len(among) == 1 else switch.chassis
+    ports = tuple(port for vlan in among for port in vlan.ports)
+    named = ports_named_in(name, ports, settings, loc, names, errors, complete=complete)
     try:
         own = named.among({port.name for port in switch.ports})
         changed = apply_mld_settings(configured, settings, own, platform=switch.platform)

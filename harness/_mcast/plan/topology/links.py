@@ -4,8 +4,9 @@ The state of a link end is the list of impairments applied to its outgoing frame
 complete state of the link ends that it changes, so backends do not need to keep any history.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import filterfalse
 
 from _mcast.scenario.sections import links as written
 from _mcast.scenario.sections.network import Link, Network
@@ -262,13 +263,7 @@ class Impairments:
 
         Selecting all frames undoes every "silence" step at those ends.
         """
-        return tuple(
-            self._set_state(
-                end,
-                tuple(active for active in self._held.get(end, ()) if not active.is_ended_by(silence, cable)),
-            )
-            for end in ends
-        )
+        return self._removed(ends, lambda active: active.is_ended_by(silence, cable))
 
     def silent(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> bool:
         """Return whether ``restore`` would undo a "silence" step at any of the given link ends."""
@@ -305,17 +300,7 @@ class Impairments:
 
     def repair(self, ends: Iterable[End], cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Remove all impairments from the given link ends. A member link that is down stays down."""
-        return tuple(
-            self._set_state(
-                end,
-                tuple(
-                    active
-                    for active in self._held.get(end, ())
-                    if not active.is_repairable or cable not in {"", active.cable}
-                ),
-            )
-            for end in ends
-        )
+        return self._removed(ends, lambda active: active.is_repairable and cable in {"", active.cable})
 
     def again(self, ends: Iterable[End]) -> tuple[ImpairedEnd, ...]:
         """Recompute the impairments of the given link ends after a bond's active member links
@@ -334,6 +319,11 @@ class Impairments:
         if new.cable or new.impairment.holds_frames:
             self.holding.update(ends)
         return tuple(self._set_state(end, (*self._held.get(end, ()), new)) for end in ends)
+
+    def _removed(
+        self, ends: Iterable[End], matches: Callable[[ActiveImpairment], bool]
+    ) -> tuple[ImpairedEnd, ...]:
+        return tuple(self._set_state(end, tuple(filterfalse(matches, self.held(end)))) for end in ends)
 
     def _set_state(self, end: End, held: tuple[ActiveImpairment, ...]) -> ImpairedEnd:
         self._held[end] = held

@@ -8,13 +8,15 @@ from dataclasses import dataclass, field, replace
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
+from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.profiles import DataPlane, Profile, is_file, load
-from _mcast.scenario.sections.bonds import USUAL_CASE, BondCase
+from _mcast.scenario.sections.bonds import BondCase
 from _mcast.scenario.sections.links import SpanningTree as WrittenTree
 from _mcast.scenario.sections.network import Network, Nodes, Router
 from _mcast.scenario.sections.nics import Plugged
-from _mcast.scenario.sections.queriers import Querier
+from _mcast.scenario.sections.queriers import MldQuerier, Querier
 from _mcast.scenario.sections.switches import Switch, SwitchSettings
+from ..resolve.addresses6 import link_local
 from ..resolve.device_names import chassis_of, domain_name
 from ..resolve.names import DoubtfulWarning, ErrorCollector, Loc, Names
 from ..settings.behaviour import (
@@ -57,7 +59,7 @@ from .port_delays import PortDelays
 from .port_names import ports_named_in
 from .ports import NetworkWiring, Place, assign_ports, ports_of_switches
 from .routers import plan_routes
-from .spanning_tree import SpanningTree, TreeSettings
+from .spanning_tree import TreeSettings, with_blocked_links
 from .vlans import is_svi_down, settings_of
 lazy from .port_model import PortModel
 lazy from .port_wiring import wire_ports
@@ -112,21 +114,20 @@ class PlannedNetwork:
 
 
 def plan_network(
-    network: Network,
+    variant: LoadedVariant,
     names: Names,
     errors: ErrorCollector,
-    own: Mapping[str, Profile],
-    model: PortModel | None = None,
+    model: PortModel | None,
     *,
-    runs_programs: bool = False,
-    bond_case: BondCase = USUAL_CASE,
+    runs_programs: bool,
+    bond_case: BondCase,
 ) -> PlannedNetwork:
-    """Resolve a network, collecting errors and omitting the devices that have them.
+    """Resolve a variant's network, collecting errors and omitting the devices that have them.
 
-    ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario.
     ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names. If
     ``runs_programs`` is true, the default addresses of each network are in a separate subnet.
     """
+    network = variant.scenario.network
     used = None if model is None else {domain_name(chassis.name, vlan) for chassis, vlan in model.used}
     devices = number_devices(network, names, errors, used, None if model is None else model.shared)
     if model is None:
@@ -145,17 +146,20 @@ def plan_network(
     delays = PortDelays(devices, wiring, network.vxlans, errors)
     settings = _tree(network, names, delays, errors)
     switches = tuple(device for device, _ in devices.switches)
-    links = _blocked(tuple(switch.name for switch in switches), tuple(wiring.links), settings)
-    loops = find_loops(link for link, _ in links if link.up) if settings is None else {}
-    closing = tuple(number for number, (link, _) in enumerate(links) if link in loops) if loops else ()
+    links = with_blocked_links(
+        [switch.name for switch in switches], [link for link, _ in wiring.links], settings
+    )
+    link_locs = tuple(loc for _, loc in wiring.links)
+    loops = find_loops(link for link in links if link.up) if settings is None else {}
+    closing = tuple(number for number, link in enumerate(links) if link in loops) if loops else ()
     if loops:  # a storm must not begin while the lab is being built
-        links = tuple((replace(link, up=False) if link in loops else link, loc) for link, loc in links)
+        links = tuple(replace(link, up=False) if link in loops else link for link in links)
     planned: list[PlanSwitch] = []
     configured: dict[str, ByProtocol[SwitchConfiguration]] = {}
     ports_of = ports_of_switches(devices, hosts, links, wiring)
     resolver = _PortResolver(ports_of, names, errors)
     for device, written in devices.switches:
-        profile = _profile(device, written.profile, own, errors)
+        profile = _profile(device, written.profile, variant.profiles, errors)
         if profile is None:
             continue
         root = settings is not None and settings.starts_at(device.name)
@@ -173,16 +177,18 @@ def plan_network(
     refined = apply_port_filters(shared, entries, errors, hosts, network.subnet6, wiring.mlag_ports)
     found = _aggregates(devices, hosts, links) if model is None else wiring.aggregates
     aggregates = tuple(replace(aggregate, case=bond_case) for aggregate in found)
-    tree_ports = set() if settings is None else {link.b for link, _ in links} - settings.host_links
+    tree_ports = set() if settings is None else {link.b for link in links} - settings.host_links
     return PlannedNetwork(
         switches=with_negotiation_times(delays.apply(refined, settings), aggregates, tree_ports),
         hosts=hosts,
-        links=tuple(link for link, _ in links),
-        routes=plan_routes(network, hosts, (link for link, _ in links), errors),
-        link_locs=tuple(loc for _, loc in links),
+        links=links,
+        routes=plan_routes(network, hosts, links, errors),
+        link_locs=link_locs,
         bonds=bonds,
         aggregates=aggregates,
-        impaired=impaired_at_start(network, names, hosts, links, bonds, errors),
+        impaired=impaired_at_start(
+            network, names, hosts, tuple(zip(links, link_locs, strict=True)), bonds, errors
+        ),
         tree=settings,
         warnings=(*warnings, *dict.fromkeys(wiring.warnings), *_unplugged(switches, ports_of, wiring)),
         configured=with_shared_state(configured, refined),
@@ -219,7 +225,7 @@ def uses_port_model(network: Network) -> bool:
 
 
 def _aggregates(
-    devices: NumberedDevices, hosts: tuple[PlanHost, ...], links: tuple[tuple[PlanLink, Loc], ...]
+    devices: NumberedDevices, hosts: tuple[PlanHost, ...], links: tuple[PlanLink, ...]
 ) -> Iterator[Aggregate]:
     bonds = {device.name: written.bond for device, written in devices.nodes if written.bond is not None}
     for host in hosts if bonds else ():
@@ -227,7 +233,7 @@ def _aggregates(
         if bond is not None and bond.is_aggregate:
             yield Aggregate(host=host.name, written=bond, ends=host.cable)
     bridges = {device.name: switch.bond for device, switch in devices.switches if switch.bond is not None}
-    for link, _ in links if bridges else ():
+    for link in links if bridges else ():
         bond = bridges.get(link.a[0])
         if bond is not None and bond.is_aggregate:
             yield Aggregate(host=link.a[0], written=bond, ends=link_cable(link))
@@ -278,7 +284,9 @@ def _hosts(
                 host = replace(host, emulated=ByProtocol({Dialect.IGMP: machine}))
             if written.igmp_version is not None:
                 host = replace(host, forced_version=ByProtocol({Dialect.IGMP: written.igmp_version}))
-            hosts += _with_querier(host, written.querier, device, network, errors)
+            hosts += with_querier(
+                host, written.querier, Dialect.IGMP, (*device.loc, "querier"), network, errors
+            )
     for device, router in devices.routers:
         if device.name in places:
             host = _host(device, router, places[device.name], PeerKind.ROUTER)
@@ -294,31 +302,37 @@ def _hosts(
                 # The common subnet would be connected to the router, and other routers would answer for it.
                 problem = f"{host.name} has no subnet, which a router without unicast routes needs"
                 errors.add(device.loc, f'{problem}; specify an "address" such as 10.1.0.1/24', key=True)
-            hosts += _with_querier(host, router.querier, device, network, errors)
+            hosts += with_querier(
+                host, router.querier, Dialect.IGMP, (*device.loc, "querier"), network, errors
+            )
     return tuple(hosts)
 
 
-def _with_querier(
+def with_querier(
     host: PlanHost,
-    setting: Querier | bool | None,
-    device: NumberedDevice,
+    setting: Querier | MldQuerier | bool | None,
+    dialect: Dialect,
+    loc: Loc,
     network: Network,
     errors: ErrorCollector,
 ) -> tuple[PlanHost, ...]:
-    """Return the host with an IGMP querier added if the scenario configures a querier for it.
+    """Return the host with an IGMP or MLD querier added if the setting at ``loc`` configures one.
 
     The result is a tuple of one host, or an empty tuple on error.
     """
     if setting is None:
         return (host,)
+    address = link_local(host.mac) if dialect is Dialect.MLD else host.address
+    length = 64 if dialect is Dialect.MLD else host.prefix_length or network.subnet.prefixlen
     try:
-        prefix_length = host.prefix_length or network.subnet.prefixlen
-        querier = router_querier(setting, mac=host.mac, address=host.address, prefix_length=prefix_length)
+        querier = router_querier(
+            setting, mac=host.mac, address=address, prefix_length=length, dialect=dialect
+        )
     except ValueError as error:
-        errors.add((*device.loc, "querier"), str(error))
+        errors.add(loc, str(error))
         return ()
     own = HostQuerier(config=querier, on=setting is not False)
-    return (replace(host, querier=ByProtocol({Dialect.IGMP: own})),)
+    return (replace(host, querier=host.querier | {dialect: own}),)
 
 
 def _firewalls(
@@ -388,19 +402,6 @@ def _storm_free(network: Network, devices: NumberedDevices) -> frozenset[str]:
     return frozenset(found)
 
 
-def _blocked(
-    switches: tuple[str, ...], links: tuple[tuple[PlanLink, Loc], ...], settings: TreeSettings | None
-) -> tuple[tuple[PlanLink, Loc], ...]:
-    """Return the links, with every link that is up but outside the spanning tree marked as blocked."""
-    if settings is None or settings.is_native:
-        return links
-    forwarding = SpanningTree.from_links(switches, [link for link, _ in links], settings).forwarding
-    return tuple(
-        (replace(link, up=False, blocked=True), loc) if link.up and number not in forwarding else (link, loc)
-        for number, (link, loc) in enumerate(links)
-    )
-
-
 # --- switches ----------------------------------------------------------------------------------------------
 
 
@@ -409,7 +410,8 @@ def _profile(
 ) -> Profile | None:
     """Look up a built-in or custom vendor profile. Return None if the profile is unknown or invalid.
 
-    Errors in a custom profile are not repeated, because they were reported when the profile was read.
+    ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario. Errors
+    in a custom profile are not repeated, because they were reported when the profile was read.
     """
     if is_file(name) and name not in own:
         errors.add_reported()
@@ -448,15 +450,9 @@ class _PortResolver:
         name = chassis if loc == device.loc else device.name
         if (name, loc) not in self._resolved:
             domains = self._names.domains_of(chassis) if name == chassis else (name,)
+            ports = tuple(port for domain in domains for port in self._ports_of[domain])
             self._resolved[name, loc] = ports_named_in(
-                name,
-                tuple(port for domain in domains for port in self._ports_of[domain]),
-                settings,
-                loc,
-                self._errors,
-                several=self._names.several,
-                complete=len(self._errors) == 0,
-                declared=self._names.ports.get(chassis, ()),
+                name, ports, settings, loc, self._names, self._errors, complete=len(self._errors) == 0
             )
         return self._resolved[name, loc].among({port.name for port in self._ports_of[device.name]})
 

@@ -12,7 +12,7 @@ from _mcast.scenario.sections.switches import MldSettings
 from _mcast.scenario.source import closest
 from _mcast.scenario.storm_control import EVERY_PORT
 from ..resolve.device_names import chassis_of, owner_of
-from ..resolve.names import ErrorCollector, Loc
+from ..resolve.names import ErrorCollector, Loc, Names
 from ..settings.behaviour import NamedPorts, Settings
 from ..types.devices import Port
 
@@ -46,24 +46,24 @@ def ports_named_in(
     ports: tuple[Port, ...],
     settings: Settings,
     loc: Loc,
+    names: Names,
     errors: ErrorCollector,
     *,
-    several: Mapping[str, tuple[str, ...]],
     complete: bool,
-    declared: Collection[str] = (),
 ) -> NamedPorts:
     """Resolve the port references in the switch settings at ``loc``.
 
-    ``declared`` holds the names of all ports and neighbours of the switch. A declared name that matches no
-    port in ``ports`` selects nothing. See :func:`named_ports` for the other arguments.
+    The name of one of the switch's ports or neighbours that matches no port in ``ports`` selects nothing. See
+    :func:`named_ports` for the other arguments.
     """
+    declared = names.ports.get(chassis_of(switch), ())
     index = cache(lambda: _index_ports(switch, ports, declared))
 
     def named(written: tuple[str, ...] | None, *keys: str) -> tuple[str, ...] | None:
         if written is None:
             return None
         collector = errors if complete else None
-        return _look_up(switch, ports, written, (*loc, *keys), collector, index(), several, declared)
+        return _look_up(switch, ports, written, (*loc, *keys), collector, index(), names.several, declared)
 
     storm = None if isinstance(settings, MldSettings) else settings.storm_control
     static = settings.static_groups

@@ -3,7 +3,6 @@
 The ports of each switch are numbered in file order: first nodes, then routers, then links to other switches.
 """
 
-from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
@@ -81,30 +80,50 @@ def assign_ports(
 
 
 def ports_of_switches(
-    devices: NumberedDevices,
-    hosts: tuple[PlanHost, ...],
-    links: tuple[tuple[PlanLink, Loc], ...],
-    wiring: NetworkWiring,
+    devices: NumberedDevices, hosts: tuple[PlanHost, ...], links: tuple[PlanLink, ...], wiring: NetworkWiring
 ) -> dict[str, tuple[Port, ...]]:
-    """Return the connected ports of each switch, sorted by number and with the settings of named ports."""
-    plugs = _plugs(hosts, links)
+    """Return the connected ports of each switch, sorted by number and with the settings of named ports.
+
+    A port connected to a host uses the MTU set for that port, and defaults to the switch's MTU. A port
+    connected to another switch uses the MTU set for that end of the link.
+    """
+    switches = {device.name: device for device, _ in devices.switches}
+    port_mtus = {device.name: node.port_mtu for device, node in devices.nodes}
+    port_mtus |= {device.name: router.port_mtu for device, router in devices.routers}
+    connected: dict[str, list[Port]] = {name: [] for name in switches}
+
+    def connect(place: Place, peer: Place, kind: PeerKind, *, mtu: int | None = None, up: bool) -> None:
+        if (switch := switches.get(place[0])) is None:  # a bond device has its ports already
+            return
+        number = int(place[1][1:])
+        port = Port(
+            name=place[1],
+            number=number,
+            mac=addresses.port_mac(switch.number, number),
+            peer=peer[0],
+            peer_port=peer[1],
+            peer_kind=kind,
+            mtu=mtu or port_mtus.get(peer[0]) or switch.mtu,
+            up=up,
+        )
+        connected[switch.name].append(port)
+
+    for host in hosts:
+        connect((host.switch, host.port), (host.name, "eth0"), host.kind, up=host.up)
+    for link in links:
+        connect(link.a, link.b, PeerKind.SWITCH, mtu=link.mtu, up=link.up)
+        connect(link.b, link.a, PeerKind.SWITCH, mtu=link.b_mtu, up=link.up)
     for bond, link in ((planned, link) for planned in wiring.bonds for link in planned.links):
         # The first reports are withheld from nodes, but a bridge behind a bond has to learn from them.
         kind = PeerKind.NODE if bond.stem is None else PeerKind.SWITCH
-        plug = _Plug(port=link.b[1], peer=link.a, kind=kind, mtu=link.b_mtu, up=link.up)
-        plugs.setdefault(link.b[0], []).append(plug)
+        connect(link.b, link.a, kind, mtu=link.b_mtu, up=link.up)
     for stem in (bond.stem for bond in wiring.bonds if bond.stem is not None):
-        plug = _Plug(port=stem.a[1], peer=stem.b, kind=PeerKind.SWITCH, mtu=stem.mtu, up=True)
-        plugs.setdefault(stem.a[0], []).append(plug)
+        connect(stem.a, stem.b, PeerKind.SWITCH, mtu=stem.mtu, up=True)
     for live in wiring.live_ports:
         for vlan in live.vlans:
-            present = plugs.setdefault(vlan.switch, [])
-            if all(plug.port != vlan.port for plug in present):
-                peer = (live.members[0].host, "eth0")
-                present.append(_Plug(port=vlan.port, peer=peer, kind=PeerKind.NODE, mtu=None, up=True))
-    mtus = {device.name: node.port_mtu for device, node in devices.nodes}
-    mtus |= {device.name: router.port_mtu for device, router in devices.routers}
-    found = {device.name: _ports(device, plugs.get(device.name, ()), mtus) for device, _ in devices.switches}
+            if all(port.name != vlan.port for port in connected.get(vlan.switch, ())):
+                connect((vlan.switch, vlan.port), (live.members[0].host, "eth0"), PeerKind.NODE, up=True)
+    found = {name: tuple(sorted(ports, key=lambda port: port.number)) for name, ports in connected.items()}
     if not wiring.port_fields:
         return found
     return {
@@ -237,53 +256,3 @@ def _links(
             mtu, b_mtu = link.mtu or (least, least)
             planned.append((PlanLink(a=a, b=b, mtu=mtu, b_mtu=b_mtu, up=link.up), link.loc))
     return planned
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Plug:
-    """The link connected to a switch port. ``mtu`` is None if the link leads to a host."""
-
-    port: str
-    peer: tuple[str, str]
-    kind: PeerKind
-    mtu: int | None
-    up: bool
-
-
-def _plugs(hosts: tuple[PlanHost, ...], links: tuple[tuple[PlanLink, Loc], ...]) -> dict[str, list[_Plug]]:
-    """Return the links connected to each switch, host links first."""
-    found: dict[str, list[_Plug]] = {}
-    for host in hosts:
-        plug = _Plug(port=host.port, peer=(host.name, "eth0"), kind=host.kind, mtu=None, up=host.up)
-        found.setdefault(host.switch, []).append(plug)
-    for link, _ in links:
-        for here, there, mtu in ((link.a, link.b, link.mtu), (link.b, link.a, link.b_mtu)):
-            plug = _Plug(port=here[1], peer=there, kind=PeerKind.SWITCH, mtu=mtu, up=link.up)
-            found.setdefault(here[0], []).append(plug)
-    return found
-
-
-def _ports(
-    switch: NumberedDevice, plugs: Iterable[_Plug], mtus: Mapping[str, int | None]
-) -> tuple[Port, ...]:
-    """Build a switch's ports, sorted by number.
-
-    A port connected to a host uses the MTU set for that port, and defaults to the switch's MTU. A port
-    connected to another switch uses the MTU set for that end of the link.
-    """
-    ports = [_port(switch, plug, plug.mtu or mtus.get(plug.peer[0]) or switch.mtu) for plug in plugs]
-    return tuple(sorted(ports, key=lambda port: port.number))
-
-
-def _port(switch: NumberedDevice, plug: _Plug, mtu: int) -> Port:
-    number = int(plug.port[1:])
-    return Port(
-        name=plug.port,
-        number=number,
-        mac=addresses.port_mac(switch.number, number),
-        peer=plug.peer[0],
-        peer_port=plug.peer[1],
-        peer_kind=plug.kind,
-        mtu=mtu,
-        up=plug.up,
-    )

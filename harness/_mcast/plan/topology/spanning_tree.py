@@ -14,7 +14,7 @@ The silent link is then taken down unless it carries a storm, because the model 
 
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from _mcast.scenario.sections.switch_tree import SwitchTree
 from ..resolve.device_names import chassis_of
@@ -302,6 +302,19 @@ class SpanningTree:
             if switch not in found:
                 found.update(breadth_first_search(switch, neighbours.__getitem__))
         return tuple(name for name in self._switches if name in found)
+
+
+def with_blocked_links(
+    switches: Sequence[str], links: Sequence[PlanLink], settings: TreeSettings | None
+) -> tuple[PlanLink, ...]:
+    """Return the links, with every link that is up but outside the spanning tree marked as blocked."""
+    if settings is None or settings.is_native:
+        return tuple(links)
+    forwarding = SpanningTree.from_links(switches, links, settings).forwarding
+    return tuple(
+        replace(link, up=False, blocked=True) if link.up and number not in forwarding else link
+        for number, link in enumerate(links)
+    )
 
 
 class _TimedTree(SpanningTree):
