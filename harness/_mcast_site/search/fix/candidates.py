@@ -15,7 +15,7 @@ from _mcast.scenario.sections.network import Link, Network
 from .cluster_candidates import setting_changes
 from .failover_candidates import failover_changes
 from .firewall_candidates import firewall_changes
-from .model import CandidateChange, Change, Place, Risk
+from .model import CandidateChange, Change, Place, Risk, single_change
 from .port_candidates import port_changes
 from .switch_candidates import switch_changes
 from .traffic_candidates import cluster_changes, group_changes, packet_size_changes, ttl_changes
@@ -108,34 +108,26 @@ def host_changes(network: Network, plan: Plan | None = None) -> Iterator[Candida
     for name, nodes in network.nodes.items():
         loc = ("network", "nodes", name)
         if nodes.rp_filter == 1:
-            change = ((*loc, "rp_filter"), "2")
-            yield CandidateChange(
-                text=f"use loose reverse path filtering on {name}", risk=Risk.NONE, changes=(change,)
-            )
+            text = f"use loose reverse path filtering on {name}"
+            yield single_change((*loc, "rp_filter"), "2", text, Risk.NONE)
         if not nodes.has_default_route:
-            change = ((*loc, "default_route"), "null")
-            yield CandidateChange(text=f"add a default route on {name}", risk=Risk.SOME, changes=(change,))
+            yield single_change((*loc, "default_route"), "null", f"add a default route on {name}", Risk.SOME)
         for nic in nodes.nics or ():
             if nic != nodes.default_nic:
-                change = ((*loc, "default_route"), nic)
-                yield CandidateChange(
-                    text=f"move the default route of {name} to {nic}", risk=Risk.SOME, changes=(change,)
-                )
+                text = f"move the default route of {name} to {nic}"
+                yield single_change((*loc, "default_route"), nic, text, Risk.SOME)
         if nodes.querier is not None and nodes.count is None:
             highest = network.subnet[-2]
             text = (
                 f"change the address of {name} to {highest}, if unused, so that the routers win the election"
             )
-            yield CandidateChange(text=text, risk=Risk.SOME, changes=(((*loc, "address"), str(highest)),))
+            yield single_change((*loc, "address"), str(highest), text, Risk.SOME)
         if nodes.igmp_version is not None:
-            change = ((*loc, "igmp_version"), "null")
-            yield CandidateChange(
-                text=f"stop forcing the IGMP version on {name}", risk=Risk.NONE, changes=(change,)
-            )
+            text = f"stop forcing the IGMP version on {name}"
+            yield single_change((*loc, "igmp_version"), "null", text, Risk.NONE)
         if nodes.igmp_max_memberships is not None:
-            change = ((*loc, "igmp_max_memberships"), str(_MANY_MEMBERSHIPS))
             text = f"allow {_MANY_MEMBERSHIPS} group memberships per socket on {name}"
-            yield CandidateChange(text=text, risk=Risk.NONE, changes=(change,))
+            yield single_change((*loc, "igmp_max_memberships"), str(_MANY_MEMBERSHIPS), text, Risk.NONE)
     yield from firewall_changes(network.nodes, plan)
 
 
@@ -172,9 +164,7 @@ def vlan_changes(network: Network) -> Iterator[CandidateChange]:
         if port.vlan != most:
             written = [word.format(vlan=most) for word in port.words]
             value = json.dumps(written) if len(written) > 1 else written[0]
-            yield CandidateChange(
-                text=f"move {port.name} to VLAN {most}", risk=Risk.NONE, changes=((port.place, value),)
-            )
+            yield single_change(port.place, value, f"move {port.name} to VLAN {most}", Risk.NONE)
 
 
 def _nodes(network: Network) -> Iterator[_Port]:

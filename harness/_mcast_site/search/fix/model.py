@@ -47,3 +47,8 @@ class CandidateChange:
     """Whether the change alters how a cluster reacts to failures, and could therefore hide a fault."""
     permits: Permitted | None = None
     """The traffic that the change lets through a firewall or an access list."""
+
+
+def single_change(place: Place, value: str, text: str, risk: Risk, about: str = "") -> CandidateChange:
+    """Return a candidate change that sets one value in the scenario file."""
+    return CandidateChange(text=text, risk=risk, changes=((place, value),), about=about)

@@ -20,7 +20,7 @@ from _mcast.scenario.sections.switches import Switch
 from _mcast.scenario.source import to_data
 from _mcast_site.model.port_flags import PORT_FLAGS
 from .firewall_candidates import cluster_ports
-from .model import CandidateChange, Change, Permitted, Place, Risk
+from .model import CandidateChange, Change, Permitted, Place, Risk, single_change
 
 _USUAL_PORTS = range(5404, 5413)
 _TAG_FAULTS = {DisconnectionKind.TAG_MISMATCH, DisconnectionKind.NATIVE_MISMATCH}
@@ -134,12 +134,9 @@ def _storm_control_changes(
     if limited:
         written = _written(variant, place)["storm_control"]
         others = {label: rate for label, rate in written.items() if label not in limited}
-        yield CandidateChange(
-            text=f"remove the multicast storm control limit from {', '.join(limited)} on {place[-1]}",
-            risk=Risk.SOME,
-            changes=(((*place, "storm_control"), json.dumps(others or None)),),
-            about="these ports then no longer limit a multicast storm; a much higher limit also works",
-        )
+        text = f"remove the multicast storm control limit from {', '.join(limited)} on {place[-1]}"
+        about = "these ports then no longer limit a multicast storm; a much higher limit also works"
+        yield single_change((*place, "storm_control"), json.dumps(others or None), text, Risk.SOME, about)
 
 
 def _group_filter_changes(
@@ -158,12 +155,9 @@ def _group_filter_changes(
         for groups, names in (switch.refused_groups or {}).items():
             if others := [name for name in names if name not in labels]:
                 remaining[str(groups)] = others
-        yield CandidateChange(
-            text=f"remove the IGMP filter from {', '.join(labels)} on {place[-1]}",
-            risk=Risk.SOME,
-            changes=(((*place, "refused_groups"), json.dumps(remaining or None)),),
-            about="the hosts on these ports can then join every group",
-        )
+        text = f"remove the IGMP filter from {', '.join(labels)} on {place[-1]}"
+        about = "the hosts on these ports can then join every group"
+        yield single_change((*place, "refused_groups"), json.dumps(remaining or None), text, Risk.SOME, about)
 
 
 def _connected_ports(network: Network) -> set[tuple[str, str]]:
@@ -215,12 +209,9 @@ class _Port:
             yield self._change(f"set the LACP mode of {self._name} to active", Risk.NONE, lacp="active")
         for key, acl in (("acl_in", port.acl_in), ("acl_out", port.acl_out)):
             if acl is not None:
-                yield CandidateChange(
-                    text=f"remove the ACL {acl} from {self._name}",
-                    risk=Risk.MUCH,
-                    changes=(((*self._place, key), "null"),),
-                    about="the port then accepts everything that the ACL blocks",
-                )
+                text = f"remove the ACL {acl} from {self._name}"
+                about = "the port then accepts everything that the ACL blocks"
+                yield single_change((*self._place, key), "null", text, Risk.MUCH, about)
 
     def _membership(self, vlan: int) -> Iterator[CandidateChange]:
         port, name = self._port, self._name
@@ -284,8 +275,7 @@ def _vlan_changes(
             ("svi", "up", vlan.svi == "down", f"enable the interface of VLAN {number} on {name}"),
         ):
             if is_off:
-                change = ((*place, "vlans", str(number), key), value)
-                yield CandidateChange(text=text, risk=Risk.NONE, changes=(change,))
+                yield single_change((*place, "vlans", str(number), key), value, text, Risk.NONE)
 
 
 def _permits(ports: tuple[int, ...]) -> Iterator[tuple[str, Permitted, dict[str, str], Risk]]:

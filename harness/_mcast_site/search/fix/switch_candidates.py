@@ -11,7 +11,7 @@ from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
 from _mcast.scenario.sections.network import Link, Network
 from _mcast.scenario.sections.switches import Switch
-from .model import CandidateChange, Place, Risk
+from .model import CandidateChange, Place, Risk, single_change
 
 _NO_SETTINGS = frozenset(
     {
@@ -85,11 +85,8 @@ def _hosts_of_queriers(network: Network, plan: Plan) -> Iterator[CandidateChange
             if bridge.chassis != name or not bridge.queries_from(host.address):
                 continue
             ports = ", ".join((*(written.router_ports or ()), host.name))
-            yield CandidateChange(
-                text=f"forward all groups on {name} to its own host, {host.name}",
-                risk=Risk.NONE,
-                changes=((("network", section, name, "router_ports"), f"[{ports}]"),),
-            )
+            text = f"forward all groups on {name} to its own host, {host.name}"
+            yield single_change(("network", section, name, "router_ports"), f"[{ports}]", text, Risk.NONE)
 
 
 def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:
@@ -122,12 +119,11 @@ def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tu
 def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) -> Iterator[CandidateChange]:
     of_mld = [switch.behaviour.get(Dialect.MLD) for switch in switches]
     if any(mld is not None and mld.snooping and mld.querier is None for mld in of_mld):
-        change = ((*loc, "mld", "querier"), "on")
-        yield CandidateChange(text=f"enable an MLD querier on {where}", risk=Risk.NONE, changes=(change,))
+        yield single_change((*loc, "mld", "querier"), "on", f"enable an MLD querier on {where}", Risk.NONE)
     behaviours = [switch.behaviour[Dialect.IGMP] for switch in switches]
     if not all(igmp.snooping for igmp in behaviours):
         text = f"enable snooping on {where}"
-        yield CandidateChange(text=text, risk=Risk.SOME, changes=(((*loc, "snooping"), "on"),))
+        yield single_change((*loc, "snooping"), "on", text, Risk.SOME)
     if not any(igmp.snooping for igmp in behaviours):
         changes = (((*loc, "snooping"), "on"), ((*loc, "querier"), "on"))
         yield CandidateChange(
@@ -136,20 +132,13 @@ def _snooping_changes(loc: Place, switches: tuple[PlanSwitch, ...], where: str) 
         return
     queriers = [igmp.querier for igmp in behaviours]
     if not all(queriers):
-        yield CandidateChange(
-            text=f"enable a querier on {where}", risk=Risk.NONE, changes=(((*loc, "querier"), "on"),)
-        )
+        yield single_change((*loc, "querier"), "on", f"enable a querier on {where}", Risk.NONE)
     elif any(querier is not None and querier.address.is_unspecified for querier in queriers):
-        change = ((*loc, "querier", "address"), "null")
-        yield CandidateChange(
-            text=f"give the querier on {where} a source address", risk=Risk.NONE, changes=(change,)
-        )
-    yield CandidateChange(
-        text=f"disable snooping on {where}",
-        risk=Risk.MUCH,
-        changes=(((*loc, "snooping"), "off"),),
-        about="all multicast is then flooded to every port",
-    )
+        text = f"give the querier on {where} a source address"
+        yield single_change((*loc, "querier", "address"), "null", text, Risk.NONE)
+    text = f"disable snooping on {where}"
+    about = "all multicast is then flooded to every port"
+    yield single_change((*loc, "snooping"), "off", text, Risk.MUCH, about)
 
 
 def _resets_to_defaults(network: Network) -> Iterator[CandidateChange]:
@@ -176,21 +165,15 @@ def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[Cand
             )
         elif value is not None and key not in {"snooping", "querier"}:  # these have dedicated changes
             risk = Risk.NONE if key in _TIMES else Risk.SOME
-            yield CandidateChange(
-                text=f"reset {key} to its default on {where}", risk=risk, changes=(((*place, key), "null"),)
-            )
+            yield single_change((*place, key), "null", f"reset {key} to its default on {where}", risk)
 
 
 def _links(network: Network) -> Iterator[CandidateChange]:
     """Propose allowing all VLANs on each trunk that has a restricted VLAN list."""
     for index, link in enumerate(network.links if isinstance(network.links, tuple) else ()):
         if isinstance(link, Link) and link.vlans is not None:
-            change = (("network", "links", index, "vlans"), "null")
-            yield CandidateChange(
-                text=f"allow all VLANs on the link {' - '.join(link.between)}",
-                risk=Risk.NONE,
-                changes=(change,),
-            )
+            text = f"allow all VLANs on the link {' - '.join(link.between)}"
+            yield single_change(("network", "links", index, "vlans"), "null", text, Risk.NONE)
 
 
 def _queriers(network: Network, plan: Plan) -> Iterator[CandidateChange]:
@@ -198,9 +181,10 @@ def _queriers(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     if not any(action.kind is ActionKind.FORGE for action in plan.actions):
         return
     for name in network.routers:
-        change = (("network", "routers", name, "querier", "ignores_queries"), "off-subnet")
         text = f"configure {name} to ignore queries from other subnets"
-        yield CandidateChange(text=text, risk=Risk.SOME, changes=(change,))
+        yield single_change(
+            ("network", "routers", name, "querier", "ignores_queries"), "off-subnet", text, Risk.SOME
+        )
 
 
 def _shorter_query_intervals(network: Network, plan: Plan) -> Iterator[CandidateChange]:
@@ -270,19 +254,13 @@ def _written_mtus(network: Network) -> Iterator[Place]:
 def _routers(network: Network) -> Iterator[CandidateChange]:
     for name, router in network.routers.items():
         if router.nics is not None and router.routes is not True and not router.proxy:
-            change = (("network", "routers", name, "routes"), "on")
-            yield CandidateChange(
-                text=f"enable multicast routing on {name}",
-                risk=Risk.SOME,
-                changes=(change,),
-                about="every group is then forwarded to every network",
-            )
+            text = f"enable multicast routing on {name}"
+            about = "every group is then forwarded to every network"
+            yield single_change(("network", "routers", name, "routes"), "on", text, Risk.SOME, about)
 
 
 def _vxlans(network: Network) -> Iterator[CandidateChange]:
     for name, vxlan in network.vxlans.items():
         if vxlan.on_port:
-            change = (("network", "vxlans", name, "on_port"), "null")
-            yield CandidateChange(
-                text=f"attach {name} to the bridge on every hypervisor", risk=Risk.NONE, changes=(change,)
-            )
+            text = f"attach {name} to the bridge on every hypervisor"
+            yield single_change(("network", "vxlans", name, "on_port"), "null", text, Risk.NONE)

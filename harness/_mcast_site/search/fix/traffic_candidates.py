@@ -9,7 +9,7 @@ from _mcast.plan.types.streams import Cast
 from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.sections.tools import CorosyncUse
-from .model import CandidateChange, Risk
+from .model import CandidateChange, Risk, single_change
 
 _IPV4 = 4
 _ORGANISATION = IPv4Network("239.192.0.0/14")
@@ -56,10 +56,8 @@ def group_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChang
             continue
         if group not in _ORGANISATION or group in shared:
             own = _ORGANISATION[_FIRST_GROUP + number]
-            change = (("traffic", name, "group"), str(own))
-            yield CandidateChange(
-                text=f"change the multicast group of {name} to {own}", risk=Risk.SOME, changes=(change,)
-            )
+            text = f"change the multicast group of {name} to {own}"
+            yield single_change(("traffic", name, "group"), str(own), text, Risk.SOME)
 
 
 def packet_size_changes(variant: LoadedVariant) -> Iterator[CandidateChange]:
@@ -68,10 +66,8 @@ def packet_size_changes(variant: LoadedVariant) -> Iterator[CandidateChange]:
         size = getattr(traffic, "size", None) if not isinstance(traffic, CorosyncUse) else None
         for mtu in (_DEFAULT_MTU, _SMALLER_MTU):
             if size is not None and size > mtu - _HEADERS:
-                change = (("traffic", name, "size"), str(mtu - _HEADERS))
-                yield CandidateChange(
-                    text=f"reduce the packet size of {name} to {mtu} bytes", risk=Risk.SOME, changes=(change,)
-                )
+                text = f"reduce the packet size of {name} to {mtu} bytes"
+                yield single_change(("traffic", name, "size"), str(mtu - _HEADERS), text, Risk.SOME)
 
 
 def ttl_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
@@ -83,8 +79,8 @@ def ttl_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]
             ttls[tool.name] = tool.hops
     for name, ttl in ttls.items():
         if ttl < needed and hasattr(variant.scenario.traffic.get(name), "ttl"):
-            change = (("traffic", name, "ttl"), str(needed))
-            yield CandidateChange(text=f"set ttl to {needed} for {name}", risk=Risk.NONE, changes=(change,))
+            text = f"set ttl to {needed} for {name}"
+            yield single_change(("traffic", name, "ttl"), str(needed), text, Risk.NONE)
 
 
 def _needed_ttl(plan: Plan) -> int:
@@ -100,15 +96,11 @@ def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateCha
             continue
         place, tool = ("traffic", name), tools[name]
         if use.except_:
-            change = ((*place, "except"), "null")
-            yield CandidateChange(
-                text=f"use the same configuration on all nodes of {name}", risk=Risk.NONE, changes=(change,)
-            )
+            text = f"use the same configuration on all nodes of {name}"
+            yield single_change((*place, "except"), "null", text, Risk.NONE)
         if tool.net_mtu > _DEFAULT_MTU:
-            change = ((*place, "netmtu"), str(_DEFAULT_MTU))
-            yield CandidateChange(
-                text=f"set netmtu to {_DEFAULT_MTU} for {name}", risk=Risk.NONE, changes=(change,)
-            )
+            text = f"set netmtu to {_DEFAULT_MTU} for {name}"
+            yield single_change((*place, "netmtu"), str(_DEFAULT_MTU), text, Risk.NONE)
         if tool.transport.needs_multicast:
             count = len(tool.hosts)
             more = (
@@ -116,9 +108,6 @@ def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateCha
                 if count > _MAX_UNICAST_NODES
                 else ""
             )
-            yield CandidateChange(
-                text=f"switch {name} to unicast (transport udpu)",
-                risk=Risk.MUCH,
-                changes=(((*place, "transport"), "udpu"),),
-                about=f"each node then sends a separate copy of every message to each peer{more}",
-            )
+            text = f"switch {name} to unicast (transport udpu)"
+            about = f"each node then sends a separate copy of every message to each peer{more}"
+            yield single_change((*place, "transport"), "udpu", text, Risk.MUCH, about)
