@@ -227,10 +227,11 @@ def _configure_events(history: History, lanes: dict[str, str]) -> Iterator[Timel
 
 def _clusters(history: History, lanes: dict[str, str]) -> Iterator[TimelineEvent]:
     for record in history.clusters.records:
-        lane = lanes.get(record.host, record.host)
-        yield TimelineEvent(
-            at_s=record.at_s, lane=lane, kind=TimelineEventKind.CLUSTER, text=_ring_text(record)
-        )
+        yield _cluster_event(record.at_s, record.host, _ring_text(record), lanes)
+
+
+def _cluster_event(at_s: float, host: str, text: str, lanes: dict[str, str]) -> TimelineEvent:
+    return TimelineEvent(at_s=at_s, lane=lanes.get(host, host), kind=TimelineEventKind.CLUSTER, text=text)
 
 
 def _ring_text(record: ClusterFormed | ClusterLost) -> str:
@@ -278,18 +279,11 @@ def _knet_events(history: History, lanes: dict[str, str]) -> Iterator[TimelineEv
         elif sizes.get((record.tool, record.host)) != record.size:
             sizes[record.tool, record.host] = record.size
             text = f"set the kronosnet data MTU to {record.size} bytes"
-            yield TimelineEvent(
-                at_s=record.at_s,
-                lane=lanes.get(record.host, record.host),
-                kind=TimelineEventKind.CLUSTER,
-                text=text,
-            )
+            yield _cluster_event(record.at_s, record.host, text, lanes)
     for group in groups:
         first, peers = group[0], names(tuple(record.peer for record in group))
         text = f"marked kronosnet link {first.link} to {peers} as {'up' if first.up else 'down'}"
-        yield TimelineEvent(
-            at_s=first.at_s, lane=lanes.get(first.host, first.host), kind=TimelineEventKind.CLUSTER, text=text
-        )
+        yield _cluster_event(first.at_s, first.host, text, lanes)
 
 
 # Timeline events for user programs: start, output and exit.
@@ -329,12 +323,7 @@ def quorum_events(history: History, lanes: dict[str, str]) -> Iterator[TimelineE
                 if report.quorate is not was_quorate:
                     change = "gained" if report.quorate else "lost"
                     text = f"{change} quorum with {report.votes} of {report.expected_votes} expected votes"
-                    yield TimelineEvent(
-                        at_s=report.at_s,
-                        lane=lanes.get(node, node),
-                        kind=TimelineEventKind.CLUSTER,
-                        text=text,
-                    )
+                    yield _cluster_event(report.at_s, node, text, lanes)
 
 
 # Map devices to the lanes (rows) of a run's timeline.

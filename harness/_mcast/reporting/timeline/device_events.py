@@ -66,30 +66,18 @@ class DeviceLogs:
                 yield _known(device, key, from_s, until_s)
 
     def _event(self, device: str, entry: Logged) -> TimelineEvent:
-        lane = self._lanes.get(device, device)
         if isinstance(entry, Igmp):
-            return TimelineEvent(
-                at_s=entry.at_s,
-                lane=lane,
-                kind=_message_kind(entry),
-                text=self._message(device, entry),
-                port=entry.port,
-            )
-        if isinstance(entry, Mode):
-            return TimelineEvent(
-                at_s=entry.at_s, lane=lane, kind=TimelineEventKind.FLOODS, text=describe_change(entry)
-            )
-        _, came, went = _TABLES[entry.table]
-        line = entry
-        if entry.port:
-            line = replace(entry, port=self._towards(entry), cause=self._network.cause_of(entry))
-        return TimelineEvent(
-            at_s=entry.at_s,
-            lane=lane,
-            kind=came if entry.present else went,
-            text=describe_change(line),
-            port=entry.port,
-        )
+            kind, text, port = _message_kind(entry), self._message(device, entry), entry.port
+        elif isinstance(entry, Mode):
+            kind, text, port = TimelineEventKind.FLOODS, describe_change(entry), ""
+        else:
+            _, came, went = _TABLES[entry.table]
+            line = entry
+            if entry.port:
+                line = replace(entry, port=self._towards(entry), cause=self._network.cause_of(entry))
+            kind, text, port = came if entry.present else went, describe_change(line), entry.port
+        lane = self._lanes.get(device, device)
+        return TimelineEvent(at_s=entry.at_s, lane=lane, kind=kind, text=text, port=port)
 
     def _message(self, device: str, entry: Igmp) -> str:
         sender = device if entry.sent else self._named(entry.source)

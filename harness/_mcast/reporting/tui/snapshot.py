@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from _mcast.analysis.verdicts.finding import build_matrix
 from _mcast.analysis.verdicts.model import Matrix, Reception
 from _mcast.plan.resolve.device_names import owner_of
 from _mcast.plan.types.model import Plan
@@ -93,18 +94,8 @@ def reception_at(story: RunTimeline, at_s: float) -> Iterator[tuple[str, Matrix]
         receivers = tuple(
             receiver for receiver in receivers if any((sender, receiver) in cells for sender in senders)
         )
-        yield (
-            stream,
-            Matrix(
-                senders=senders,
-                receivers=receivers,
-                rows=tuple(
-                    tuple(cells.get((sender, receiver), Reception.NOT_JUDGED) for receiver in receivers)
-                    for sender in senders
-                ),
-                wrong=tuple(key for key, now in cells.items() if now in {Reception.NOTHING, Reception.SOME}),
-            ),
-        )
+        wrong = {key for key, now in cells.items() if now in {Reception.NOTHING, Reception.SOME}}
+        yield stream, build_matrix(cells, receivers, wrong)
 
 
 def _reception(pair: PairTimeline, at_s: float) -> Reception:

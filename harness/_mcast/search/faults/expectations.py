@@ -9,6 +9,7 @@ from pathlib import Path
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Record
 from _mcast.analysis.observations.record import read
+from _mcast.analysis.verdicts.host_load import end_time_s
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.common.programs import default_settings
@@ -52,7 +53,7 @@ class ScenarioSubject:
         if not plan.expectations:
             raise ArgumentError("scenario", f'{plan.name} has no invariant; add an "expect" section')
         # A fault after the last expectation could not fail the run, but would count as covered.
-        last_s = min(plan.duration_s, max(map(_end_s, plan.expectations)))
+        last_s = min(plan.duration_s, max(map(end_time_s, plan.expectations)))
         if faults.window is not None and faults.window[1] > last_s:
             raise ArgumentError("window", f"the window must end by {last_s:g} s, when the expectations end")
         start_s, end_s = (round(share * last_s, 3) for share in _DEFAULT_WINDOW)
@@ -185,18 +186,3 @@ def _daemons(plan: Plan) -> list[tuple[str, str]]:
     return [
         (program.host, program.name) for program in started if (program.host, program.name) not in temporary
     ]
-
-
-def _end_s(expectation: expected.Expectation) -> float:
-    """Return the last time that an expectation evaluates."""
-    match expectation:
-        case expected.ExpectTables() | expected.ExpectCluster() | expected.ExpectConnections():
-            return expectation.at_s
-        case expected.ExpectQueries() | expected.ExpectProgram():
-            return expectation.until_s
-        case expected.ExpectFound():
-            return expectation.by_s
-        case expected.ExpectReport():
-            return expectation.ended_by_s
-        case _:
-            return expectation.subject.until_s
