@@ -142,6 +142,4 @@ def assumed_without_tree(variant: LoadedVariant, switches: Collection[str]) -> I
 
 
 def _assume(variant: LoadedVariant, loc: tuple[str, ...], reason: str, text: str = "") -> Assumption:
-    where = variant.where(("network", "switches", *loc), key=True)
-    code = AssumptionCode.SWITCH_PORT
-    return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)
+    return variant.assumption_at(("network", "switches", *loc), AssumptionCode.SWITCH_PORT, reason, text)

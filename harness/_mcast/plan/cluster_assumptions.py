@@ -127,14 +127,12 @@ class _Source:
         neither place, the assumption is located at the enclosing scenario entry.
         """
         if key in self.written.model_fields_set:
-            where = self.variant.where((*self.loc, key), key=True)
-            text = quote(key, self.variant.text((*self.loc, key)))
-        elif (setting := self.audit.settings.get(key)) is not None:
+            loc = (*self.loc, key)
+            return self.variant.assumption_at(loc, code, reason, quote(key, self.variant.text(loc)))
+        if (setting := self.audit.settings.get(key)) is not None:
             return self.at_gap(Gap(line=setting.line, text=quote(key, setting.value), reason=reason), code)
-        else:
-            loc = self.loc if self.written.config is None else (*self.loc, "config")
-            where, text = self.variant.where(loc, key=True), ""
-        return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)
+        loc = self.loc if self.written.config is None else (*self.loc, "config")
+        return self.variant.assumption_at(loc, code, reason)
 
     def at_gap(self, gap: Gap, code: AssumptionCode | None = None) -> Assumption:
         """Return an assumption that points to a line of the corosync.conf embedded in the scenario file."""

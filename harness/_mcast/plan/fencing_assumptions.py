@@ -26,20 +26,15 @@ def fencing_assumptions(
     policy = tool.fencing
     if policy is None:
         return
-    where = variant.where(("traffic", name, "fencing"), key=True)
-
-    def assume(code: AssumptionCode, reason: str) -> Assumption:
-        text = f"fencing: {policy.kind.value}"
-        return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)
-
-    derived = assume(AssumptionCode.FENCING_TIMERS, DERIVED)
+    loc, text = ("traffic", name, "fencing"), f"fencing: {policy.kind.value}"
+    derived = variant.assumption_at(loc, AssumptionCode.FENCING_TIMERS, DERIVED, text)
     if not policy.is_installed:
         if _expects_fencing(plan, tool):
             yield derived
         return
     yield ConditionalAssumption(assumption=derived, condition=AssumptionCondition.PREDICTED, subjects=(name,))
     if policy.kind is FencingKind.PROXMOX:
-        stand_in = assume(AssumptionCode.FENCING_TIMERS, _PROXMOX_STAND_IN)
+        stand_in = variant.assumption_at(loc, AssumptionCode.FENCING_TIMERS, _PROXMOX_STAND_IN, text)
         yield ConditionalAssumption(
             assumption=stand_in, condition=AssumptionCondition.IN_LAB, subjects=(name,)
         )

@@ -21,10 +21,9 @@ def with_required_switches(plan: Plan, variant: LoadedVariant) -> Plan:
     entries = {name: found for name, found in _entries(variant).items() if found[1].real}
     check_device_access(plan, entries)
     predicted = (
-        _assumption(
-            AssumptionCode.REAL_SWITCH_PREDICTED,
-            variant,
+        variant.assumption_at(
             (*location, "real"),
+            AssumptionCode.REAL_SWITCH_PREDICTED,
             f"no traffic passed through the real switch {name}; it is simulated as {entry.profile}",
         )
         for name, (location, entry) in entries.items()
@@ -80,7 +79,7 @@ def with_real_switch(plan: Plan, variant: LoadedVariant, name: str, interfaces: 
     assumptions = [item for item in plan.assumptions if item.code is not AssumptionCode.REAL_SWITCH_PREDICTED]
     reason = f"this setting was not applied to the real switch {name}, which is assumed to match it"
     for key in stated_settings(variant, name):
-        assumption = _assumption(AssumptionCode.REAL_SWITCH_SETTING, variant, (*location, key), reason)
+        assumption = variant.assumption_at((*location, key), AssumptionCode.REAL_SWITCH_SETTING, reason)
         assumptions.append(replace(assumption, text=key))
     assumptions += _unseen_link_changes(plan, domains, variant.where(location, key=True).line)
     return replace(
@@ -110,11 +109,6 @@ def _entries(variant: LoadedVariant) -> dict[str, tuple[_Location, Switch]]:
         for device in device_names(name, entry.count):
             found[device] = ("network", section, name), entry
     return found
-
-
-def _assumption(code: AssumptionCode, variant: LoadedVariant, location: _Location, reason: str) -> Assumption:
-    where = variant.where(location, key=True)
-    return code.assumption(file=str(where.file), line=where.line, reason=reason)
 
 
 def _unsupported(plan: Plan, domains: list[PlanSwitch]) -> Iterator[str]:

@@ -141,12 +141,12 @@ def loose_reverse_paths(variant: LoadedVariant, plan: Plan, names: Names) -> Ite
         else:
             is_inexact = node.rp_filter is None and loses_routes and not node.has_default_route
         if is_inexact:
-            where = variant.where(("network", "nodes", name, "rp_filter"), key=True)
+            loc = ("network", "nodes", name, "rp_filter")
             reason = (
                 "a loose reverse path filter is not applied, but it would drop packets from the hosts to "
                 f'which {name} has no route; set it with a "linux" sysctl command instead'
             )
-            yield AssumptionCode.HOST_SETTING.assumption(file=str(where.file), line=where.line, reason=reason)
+            yield variant.assumption_at(loc, AssumptionCode.HOST_SETTING, reason)
 
 
 def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) -> Iterator[Assumption]:

@@ -127,9 +127,8 @@ def _may_filter_ports(plan: Plan) -> bool:
 def _quorum_device(
     variant: LoadedVariant, plan: Plan, tool: PlanTool
 ) -> Iterator[Assumption | ConditionalAssumption]:
-    where = variant.where(("traffic", tool.name), key=True)
     for reason in device_doubts(plan, tool):
-        doubt = AssumptionCode.QUORUM_DEVICE.assumption(file=str(where.file), line=where.line, reason=reason)
+        doubt = variant.assumption_at(("traffic", tool.name), AssumptionCode.QUORUM_DEVICE, reason)
         if tool.made is Made.SYSTEM:
             yield ConditionalAssumption(
                 assumption=doubt, condition=AssumptionCondition.PREDICTED, subjects=(tool.name,)
@@ -150,9 +149,8 @@ def _evaluated_traffic(plan: Plan) -> set[str]:
 
 
 def _at_key(variant: LoadedVariant, traffic: str, key: str, code: AssumptionCode, reason: str) -> Assumption:
-    where = variant.where(("traffic", traffic, key), key=True)
     text = f"{key}: {getattr(variant.scenario.traffic[traffic], key)}"
-    return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)
+    return variant.assumption_at(("traffic", traffic, key), code, reason, text)
 
 
 def _booted_bonds(plan: Plan) -> Iterator[Assumption]:

@@ -22,9 +22,8 @@ def default_vxlan_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumpti
     """Yield an assumption for each VXLAN without a port, if a filter suggests that it uses port 8472."""
     for name, vxlan in variant.scenario.network.vxlans.items():
         if "port" not in vxlan.model_fields_set and _filters_linux_port(plan):
-            where = variant.where(("network", "vxlans", name), key=True)
-            yield AssumptionCode.VXLAN_PORT.assumption(
-                file=str(where.file), line=where.line, reason=_REASON, vxlan=name
+            yield variant.assumption_at(
+                ("network", "vxlans", name), AssumptionCode.VXLAN_PORT, _REASON, vxlan=name
             )
 
 

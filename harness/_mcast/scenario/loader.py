@@ -11,6 +11,7 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
+from _mcast.assumptions import Assumption, AssumptionCode
 from ..errors import Problem, ScenarioError
 from . import topology, validation_errors
 from .error_recovery import NO_NETWORK, ValidationGaps, find_validation_gaps, salvage
@@ -78,6 +79,13 @@ class LoadedVariant:
         If the value does not exist, return the position of its nearest existing ancestor.
         """
         return find(self.tree, loc, key=key)
+
+    def assumption_at(
+        self, loc: Sequence[str | int], code: AssumptionCode, reason: str, text: str = "", **parameters: str
+    ) -> Assumption:
+        """Return an assumption that cites the line of the key at ``loc``."""
+        where = self.where(loc, key=True)
+        return code.assumption(file=str(where.file), line=where.line, reason=reason, text=text, **parameters)
 
     def text(self, loc: Sequence[str | int], *, leave_out: frozenset[str] = frozenset()) -> str:
         """Return the source text of the value at ``loc`` on one line. Raises KeyError if it is missing."""

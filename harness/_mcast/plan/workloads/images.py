@@ -62,12 +62,11 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
         hosts = [host for host in (*tool.parties, *tool.helpers) if plan.images_of(host)]
         hosts = [host for host in hosts if not plan.host(host).init]  # the tool tests the booted network
         if hosts and tool.made is Made.NATIVE:
-            where = variant.where(("traffic", tool.name), key=True)
             reason = (
                 f"{tool.name} uses the built-in {tool.program}, not the image of {format_names(hosts)}, "
                 'because it does not have "tool: system"'
             )
-            yield AssumptionCode.IMAGE.assumption(file=str(where.file), line=where.line, reason=reason)
+            yield variant.assumption_at(("traffic", tool.name), AssumptionCode.IMAGE, reason)
 
 
 def ownership_assumptions(plan: Plan) -> Iterator[Assumption]:

@@ -48,12 +48,12 @@ def audit_assumptions(
 ) -> Iterator[Assumption]:
     """Yield the assumptions that matter only when components fail, or that the audit itself makes."""
     if original.scenario.timeline:
-        yield _assume(original, ("timeline",), AssumptionCode.TIMELINE_IGNORED, _TIMELINE)
+        yield original.assumption_at(("timeline",), AssumptionCode.TIMELINE_IGNORED, _TIMELINE)
     if len(original.scenario.traffic) > 1:
         if _has_rate_limit(site):
-            yield _assume(original, ("traffic",), AssumptionCode.CONGESTION_IGNORED, _CONGESTION)
+            yield original.assumption_at(("traffic",), AssumptionCode.CONGESTION_IGNORED, _CONGESTION)
         else:
-            yield _assume(original, ("traffic",), AssumptionCode.TRAFFIC_IGNORED, _TRAFFIC)
+            yield original.assumption_at(("traffic",), AssumptionCode.TRAFFIC_IGNORED, _TRAFFIC)
     yield from _possibly_shared_cables(site, inventory)
     yield from assumed_without_tree(site.variant, inventory.switches)
 
@@ -74,10 +74,10 @@ def root_assumptions(
     timers_s = (*site.updelays_s, site.node_loss_s, max_pause_s)
     is_decisive = any(depends_on_root(timer_s, timer_s, min(delays_s)) for timer_s in timers_s)
     if is_decisive and has_unknown_switch(original):
-        assumption = _assume(original, ("network",), AssumptionCode.ROOT_TIMERS, _UNKNOWN_ROOT)
+        assumption = original.assumption_at(("network",), AssumptionCode.ROOT_TIMERS, _UNKNOWN_ROOT)
         yield assumption.with_parameters(reversed_by="forward-delay")
     elif max(delays_s) >= 2 * FORWARD_DELAY_S:
-        yield _assume(original, ("network",), AssumptionCode.ROOT_TIMERS, USUAL_ROOT_TIMERS)
+        yield original.assumption_at(("network",), AssumptionCode.ROOT_TIMERS, USUAL_ROOT_TIMERS)
 
 
 def _has_rate_limit(site: AuditedNetwork) -> bool:
@@ -100,11 +100,6 @@ def _possibly_shared_cables(site: AuditedNetwork, inventory: SiteComponents) -> 
                 "connect them to the same named port"
             )
             loc = ("network", "nodes", node)
-            yield _assume(site.variant, loc, AssumptionCode.LINK_PORTS, reason, f"{node} on {switch_name}")
-
-
-def _assume(
-    variant: LoadedVariant, loc: Iterable[str], code: AssumptionCode, reason: str, text: str = ""
-) -> Assumption:
-    where = variant.where(tuple(loc), key=True)
-    return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)
+            yield site.variant.assumption_at(
+                loc, AssumptionCode.LINK_PORTS, reason, f"{node} on {switch_name}"
+            )
