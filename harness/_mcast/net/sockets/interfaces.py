@@ -7,15 +7,12 @@ differ from the thread's namespace. Nothing is modified and no network traffic i
 from __future__ import annotations
 
 import socket
-import struct
+import sys
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from .rtnetlink import dump, parse_attributes
+from .rtnetlink import LINK_BODY, RTM_GETLINK, RTM_NEWLINK, dump, parse_attributes
 
-_LINK = struct.Struct("=BxHiII")
-_INDEX = struct.Struct("=I")
-_RTM_GETLINK, _RTM_NEWLINK = 18, 16
 _IFNAME, _MTU, _LOWER, _MASTER, _LINKINFO, _LOWER_NAMESPACE, _KIND = 3, 4, 5, 10, 18, 37, 1
 _ADDRESS = 1
 _STACKED = ("vlan", "macvlan", "macvtap", "ipvlan")
@@ -55,8 +52,8 @@ def interfaces() -> tuple[LocalInterface, ...]:
 
     Raises OSError if the netlink request fails.
     """
-    body = _LINK.pack(socket.AF_UNSPEC, 0, 0, 0, 0)
-    return tuple(map(_interface, dump(_RTM_GETLINK, body, _RTM_NEWLINK, "network interfaces")))
+    body = LINK_BODY.pack(socket.AF_UNSPEC, 0, 0, 0, 0)
+    return tuple(map(_interface, dump(RTM_GETLINK, body, RTM_NEWLINK, "network interfaces")))
 
 
 def upper_interfaces(of: LocalInterface, among: Iterable[LocalInterface]) -> tuple[LocalInterface, ...]:
@@ -81,8 +78,8 @@ def upper_interfaces(of: LocalInterface, among: Iterable[LocalInterface]) -> tup
 
 
 def _interface(message: bytes) -> LocalInterface:
-    _, hardware_type, index, flags, _ = _LINK.unpack_from(message)
-    has = parse_attributes(message[_LINK.size :])
+    _, hardware_type, index, flags, _ = LINK_BODY.unpack_from(message)
+    has = parse_attributes(message[LINK_BODY.size :])
     kind = _text(parse_attributes(has.get(_LINKINFO, b"")).get(_KIND, b""))
     stands = kind in _STACKED and _LOWER_NAMESPACE not in has
     return LocalInterface(
@@ -105,4 +102,4 @@ def _text(value: bytes) -> str:
 
 
 def _number(value: bytes) -> int:
-    return int(_INDEX.unpack(value)[0]) if len(value) == _INDEX.size else 0
+    return int.from_bytes(value, sys.byteorder)

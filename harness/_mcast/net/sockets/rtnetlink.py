@@ -6,7 +6,11 @@ import socket
 import struct
 from collections.abc import Iterator
 
-_HEADER = struct.Struct("=IHHII")
+HEADER = struct.Struct("=IHHII")
+"""struct nlmsghdr: the total length, type, flags, sequence number and port ID."""
+LINK_BODY = struct.Struct("=BxHiII")
+"""struct ifinfomsg: the family, hardware type, interface index, flags and change mask."""
+RTM_NEWLINK, RTM_DELLINK, RTM_GETLINK, RTM_SETLINK = 16, 17, 18, 19
 _ATTRIBUTE = struct.Struct("=HH")
 _REQUEST_DUMP = 0x301
 _NLMSG_ERROR, _NLMSG_DONE = 2, 3
@@ -21,10 +25,10 @@ def dump(request: int, body: bytes, reply: int, subject: str) -> list[bytes]:
     """
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, 0) as sock:
         sock.bind((0, 0))
-        sock.send(_HEADER.pack(_HEADER.size + len(body), request, _REQUEST_DUMP, 1, 0) + body)
+        sock.send(HEADER.pack(HEADER.size + len(body), request, _REQUEST_DUMP, 1, 0) + body)
         found: list[bytes] = []
         while True:
-            for kind, message in _split(sock.recv(_READ_BYTES), _HEADER):
+            for kind, message in _split(sock.recv(_READ_BYTES), HEADER):
                 if kind == _NLMSG_DONE:
                     return found
                 if kind == _NLMSG_ERROR:

@@ -31,10 +31,9 @@ from _mcast.net.sockets.packet import (
     Tap,
     set_receive_mode,
 )
-from _mcast.net.sockets.rtnetlink import parse_attributes
 from ..linux import nft
 from ..linux.error_hints import EGRESS_HOOK
-from ..linux.link_states import get_link
+from ..linux.link_states import get_link, link_attribute
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from .eligibility import eligible_interfaces
 
@@ -45,7 +44,6 @@ _MARK = 0x4D45
 _UNMARKED = nft.meta(nft.Meta.NFT_META_MARK), nft.compare(struct.pack("=I", _MARK), nft.Cmp.NFT_CMP_NEQ)
 _TABLE = "mcast-external-{}"
 _READ_AT_ONCE = 256
-_LINK_HEADERS = 32  # struct nlmsghdr and struct ifinfomsg
 _IFLA_CARRIER_CHANGES = 35
 
 
@@ -104,7 +102,7 @@ class ExternalPort:
     def carrier_changes(self) -> int:
         """Return how often the link has gone down or come up. The caller can be in any namespace."""
         message = self._netlink.ask(get_link(self._index))
-        return int.from_bytes(parse_attributes(message[_LINK_HEADERS:])[_IFLA_CARRIER_CHANGES], sys.byteorder)
+        return int.from_bytes(link_attribute(message, _IFLA_CARRIER_CHANGES), sys.byteorder)
 
 
 @contextmanager

@@ -16,10 +16,11 @@ from _mcast.net.protocols.firewall.frames import datagram_from_frame
 from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.rtnetlink import HEADER
 from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.model import Plan
 lazy from _mcast.plan.router_rules import RouterFirewall
-from ..linux.netlink import HEADER, NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
 
 _NFTABLES_CHANGES = 7
 """NFNLGRP_NFTABLES (linux/netfilter/nfnetlink.h)."""

@@ -13,7 +13,6 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
 from itertools import count
 from pathlib import Path
-from types import TracebackType
 from typing import Self
 
 from _mcast.errors import LabError
@@ -83,9 +82,7 @@ class Fabric:
         self.build()
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, value: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *exception: object) -> None:
         self.close()
 
     # --- lifecycle ----------------------------------------------------------------------------------------

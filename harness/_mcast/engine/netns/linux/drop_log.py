@@ -6,8 +6,8 @@ The constants follow include/uapi/linux/netfilter/nfnetlink_log.h.
 import struct
 from collections.abc import Iterator
 
-from _mcast.net.sockets.rtnetlink import parse_attributes
-from .netlink import HEADER, NLM_F_ACK, NetlinkSocket, encode_request
+from _mcast.net.sockets.rtnetlink import HEADER, parse_attributes
+from .netlink import NLM_F_ACK, NetlinkSocket, encode_request
 from .nft import attribute, expression
 
 _GROUP = (61803).to_bytes(2)

@@ -9,10 +9,12 @@ import socket
 import struct
 
 from _mcast.net.sockets.local_addresses import own_addresses
-from _mcast.net.sockets.rtnetlink import parse_attributes
+from _mcast.net.sockets.rtnetlink import HEADER, LINK_BODY, RTM_SETLINK, parse_attributes
+from _mcast.net.wire.ethernet import MAC_LENGTH
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PlanHost
-from .netlink import HEADER, NLM_F_ACK, NLM_F_DUMP, NetlinkSocket, attributes, encode_request
+from .link_states import get_link, get_links, link_attribute
+from .netlink import NLM_F_ACK, NLM_F_DUMP, NetlinkSocket, encode_request
 
 IGMPV2_REPORT_INTERVAL_MS = 10_000
 IGMPV3_REPORT_INTERVAL_MS = 1_000
@@ -20,9 +22,7 @@ IGMPV3_REPORT_INTERVAL_MS = 1_000
 _SIOCSIFFLAGS = 0x8914
 _ADDRESS_BODY = struct.Struct("=BBBBI")
 """struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""
-_LINK_BODY = struct.Struct("=4xiI4x")
-"""struct ifinfomsg: the interface index and flags."""
-_RTM_GETLINK, _RTM_SETLINK, _RTM_GETADDR = 18, 19, 22
+_RTM_GETADDR = 22
 _IFA_ADDRESS, _IFA_LOCAL = 1, 2
 _IFA_F_DADFAILED, _IFA_F_TENTATIVE = 0x08, 0x40
 _IFF_UP, _IFF_RUNNING, _IFF_LOWER_UP = 0x01, 0x40, 0x10000
@@ -30,7 +30,6 @@ _IFLA_ADDRESS, _IFLA_GSO_MAX_SEGS = 1, 40
 _NUMBER_ATTRIBUTE = struct.Struct("=HHI")
 _FIXED_PORT = 0x7F000003
 """A netlink port ID above all process IDs. A random ID would change the random timers of a seeded lab."""
-_MAC_LENGTH = 6
 LINK_CHANGES = 1
 ADDRESS_CHANGES = (LINK_CHANGES, 5, 9)
 """The notification groups for changes to ``all_addresses``: RTNLGRP_LINK, _IPV4_IFADDR and _IPV6_IFADDR."""
@@ -60,19 +59,18 @@ def all_addresses() -> frozenset[bytes]:
     """Return the MAC, IPv4 and IPv6 addresses of all interfaces, in packed form."""
     found = {own.address.packed for own in own_addresses()}
     with NetlinkSocket() as netlink:
-        for message in netlink.dump(encode_request(_RTM_GETLINK, NLM_F_DUMP, bytes(_LINK_BODY.size))):
-            for kind, start, end in attributes(message, HEADER.size + _LINK_BODY.size, len(message)):
-                # Loopback interfaces have an address of zeros, and tunnels have an IP address here.
-                if kind == _IFLA_ADDRESS and end - start == _MAC_LENGTH and any(message[start:end]):
-                    found.add(message[start:end])
+        for message in netlink.dump(get_links()):
+            mac = link_attribute(message, _IFLA_ADDRESS)
+            # Loopback interfaces have an address of zeros, and tunnels have an IP address here.
+            if len(mac) == MAC_LENGTH and any(mac):
+                found.add(mac)
     return frozenset(found)
 
 
 def carriers(netlink: NetlinkSocket) -> dict[int, bool]:
     """Return whether each interface that is administratively up has a carrier, keyed by interface index."""
-    dump = netlink.dump(encode_request(_RTM_GETLINK, NLM_F_DUMP, bytes(_LINK_BODY.size)))
-    links = (_LINK_BODY.unpack_from(message, HEADER.size) for message in dump)
-    return {index: bool(flags & _IFF_LOWER_UP) for index, flags in links if flags & _IFF_UP}
+    links = (LINK_BODY.unpack_from(message, HEADER.size) for message in netlink.dump(get_links()))
+    return {index: bool(flags & _IFF_LOWER_UP) for _, _, index, flags, _ in links if flags & _IFF_UP}
 
 
 def is_up(interface: str) -> bool:
@@ -86,15 +84,14 @@ def send_single_segments(interface: str) -> None:
 
     A veth or a bridge forwards an undivided packet regardless of the MTU, and a capture counts it only once.
     """
-    body = _LINK_BODY.pack(socket.if_nametoindex(interface), 0)
+    body = LINK_BODY.pack(0, 0, socket.if_nametoindex(interface), 0, 0)
     body += _NUMBER_ATTRIBUTE.pack(_NUMBER_ATTRIBUTE.size, _IFLA_GSO_MAX_SEGS, 1)
     with NetlinkSocket(port=_FIXED_PORT) as netlink:
-        netlink.request([encode_request(_RTM_SETLINK, NLM_F_ACK, body)])
+        netlink.request([encode_request(RTM_SETLINK, NLM_F_ACK, body)])
 
 
 def _link_flags(netlink: NetlinkSocket, index: int) -> int:
-    response = netlink.ask(encode_request(_RTM_GETLINK, 0, _LINK_BODY.pack(index, 0)))
-    return int(_LINK_BODY.unpack_from(response, HEADER.size)[1])
+    return int(LINK_BODY.unpack_from(netlink.ask(get_link(index)), HEADER.size)[3])
 
 
 def interface_of(host: PlanHost) -> str:

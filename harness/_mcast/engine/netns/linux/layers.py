@@ -9,13 +9,21 @@ import struct
 import sys
 from collections.abc import Mapping, Sequence
 from functools import cache
+from socket import AF_BRIDGE
 
 from _mcast.net.protocols.link_aggregation import HashPolicy
-from _mcast.net.sockets.rtnetlink import parse_attributes
+from _mcast.net.sockets.rtnetlink import (
+    HEADER,
+    LINK_BODY,
+    RTM_DELLINK,
+    RTM_NEWLINK,
+    RTM_SETLINK,
+    parse_attributes,
+)
 from _mcast.plan.types.bonds import BondOptions
+from .link_states import link_attribute
 from .namespaces import create_namespace, inside
 from .netlink import (
-    HEADER,
     NLM_F_ACK,
     NLM_F_CREATE,
     NLM_F_DUMP,
@@ -25,10 +33,8 @@ from .netlink import (
     attributes,
     encode_request,
 )
+from .nft import attribute
 
-_RTM_NEWLINK, _RTM_DELLINK, _RTM_SETLINK = 16, 17, 19
-_AF_BRIDGE = 7
-_LINK = struct.Struct("=BxHiII")
 _IFLA_ADDRESS, _IFLA_IFNAME, _IFLA_MTU, _IFLA_LINKINFO, _IFLA_AF_SPEC = 1, 3, 4, 18, 26
 _IFLA_MASTER = 10
 _IFLA_INFO_KIND, _IFLA_INFO_DATA, _IFLA_INFO_SLAVE_KIND, _IFLA_INFO_SLAVE_DATA = 1, 2, 4, 5
@@ -88,22 +94,18 @@ The querier option is applied last.
 """
 
 
-def _attribute(kind: int, *parts: bytes) -> bytes:
-    payload = b"".join(parts)
-    return struct.pack("=HH", 4 + len(payload), kind) + payload + bytes(-len(payload) % 4)
-
-
 def _message(kind: int, index: int, body: bytes, *, flags: int = 0, family: int = 0) -> bytes:
-    return encode_request(kind, NLM_F_ACK | flags, _LINK.pack(family, 0, index, 0, 0) + body)
+    return encode_request(kind, NLM_F_ACK | flags, LINK_BODY.pack(family, 0, index, 0, 0) + body)
 
 
 def _link_info(kind: bytes, *data: bytes) -> bytes:
-    return _attribute(_IFLA_LINKINFO, _attribute(_IFLA_INFO_KIND, kind), _attribute(_IFLA_INFO_DATA, *data))
+    info = attribute(_IFLA_INFO_KIND, kind) + attribute(_IFLA_INFO_DATA, b"".join(data))
+    return attribute(_IFLA_LINKINFO, info)
 
 
-_NO_DEFAULT_VLAN = _link_info(b"bridge", _attribute(_IFLA_BR_VLAN_DEFAULT_PVID, bytes(2)))
-_FILTERING = _link_info(b"bridge", _attribute(_IFLA_BR_VLAN_FILTERING, b"\1"))
-_LACP = _link_info(b"bond", _attribute(_IFLA_BOND_MODE, bytes((_MODES["802.3ad"],))))
+_NO_DEFAULT_VLAN = _link_info(b"bridge", attribute(_IFLA_BR_VLAN_DEFAULT_PVID, bytes(2)))
+_FILTERING = _link_info(b"bridge", attribute(_IFLA_BR_VLAN_FILTERING, b"\1"))
+_LACP = _link_info(b"bond", attribute(_IFLA_BOND_MODE, bytes((_MODES["802.3ad"],))))
 
 
 def filter_vlans(bridge: int) -> tuple[bytes, ...]:
@@ -112,27 +114,27 @@ def filter_vlans(bridge: int) -> tuple[bytes, ...]:
 
     Two messages are needed because the kernel changes the default VLAN only while filtering is off.
     """
-    return _message(_RTM_NEWLINK, bridge, _NO_DEFAULT_VLAN), _message(_RTM_NEWLINK, bridge, _FILTERING)
+    return _message(RTM_NEWLINK, bridge, _NO_DEFAULT_VLAN), _message(RTM_NEWLINK, bridge, _FILTERING)
 
 
 def add_vlan(port: int, vlan: int, *, tagged: bool) -> bytes:
     """Return the message that adds a VLAN to a bridge port. An untagged VLAN is also the port's PVID."""
     info = struct.pack("=HH", 0 if tagged else _PVID_AND_UNTAGGED, vlan)
-    body = _attribute(_IFLA_AF_SPEC, _attribute(_IFLA_BRIDGE_VLAN_INFO, info))
-    return _message(_RTM_SETLINK, port, body, family=_AF_BRIDGE)
+    body = attribute(_IFLA_AF_SPEC, attribute(_IFLA_BRIDGE_VLAN_INFO, info))
+    return _message(RTM_SETLINK, port, body, family=AF_BRIDGE)
 
 
 def remove_vlan(port: int, vlan: int) -> bytes:
     """Return the message that removes a VLAN from a bridge port."""
-    body = _attribute(_IFLA_AF_SPEC, _attribute(_IFLA_BRIDGE_VLAN_INFO, struct.pack("=HH", 0, vlan)))
-    return _message(_RTM_DELLINK, port, body, family=_AF_BRIDGE)
+    body = attribute(_IFLA_AF_SPEC, attribute(_IFLA_BRIDGE_VLAN_INFO, struct.pack("=HH", 0, vlan)))
+    return _message(RTM_DELLINK, port, body, family=AF_BRIDGE)
 
 
 def add_own_vlan(bridge: int, vlan: int) -> bytes:
     """Return the message that makes the bridge device itself a tagged member of a VLAN."""
-    flags = _attribute(_IFLA_BRIDGE_FLAGS, struct.pack("=H", _BRIDGE_FLAGS_SELF))
-    body = _attribute(_IFLA_AF_SPEC, flags, _attribute(_IFLA_BRIDGE_VLAN_INFO, struct.pack("=HH", 0, vlan)))
-    return _message(_RTM_SETLINK, bridge, body, family=_AF_BRIDGE)
+    flags = attribute(_IFLA_BRIDGE_FLAGS, struct.pack("=H", _BRIDGE_FLAGS_SELF))
+    body = attribute(_IFLA_AF_SPEC, flags + attribute(_IFLA_BRIDGE_VLAN_INFO, struct.pack("=HH", 0, vlan)))
+    return _message(RTM_SETLINK, bridge, body, family=AF_BRIDGE)
 
 
 def vlan_snooping(bridge: int, *, on: bool) -> bytes:
@@ -140,34 +142,34 @@ def vlan_snooping(bridge: int, *, on: bool) -> bytes:
     bridge.
     """
     value = struct.pack("=II", _MCAST_VLAN_SNOOPING if on else 0, _MCAST_VLAN_SNOOPING)
-    return _message(_RTM_NEWLINK, bridge, _link_info(b"bridge", _attribute(_IFLA_BR_MULTI_BOOLOPT, value)))
+    return _message(RTM_NEWLINK, bridge, _link_info(b"bridge", attribute(_IFLA_BR_MULTI_BOOLOPT, value)))
 
 
 def _vlan_message(kind: int, flags: int, index: int, body: bytes) -> bytes:
-    return encode_request(kind, flags, _VLAN.pack(_AF_BRIDGE, index) + body)
+    return encode_request(kind, flags, _VLAN.pack(AF_BRIDGE, index) + body)
 
 
 def vlan_options(bridge: int, vlan: int, options: Mapping[str, int]) -> bytes:
     """Return the netlink message that sets the multicast options (``VLAN_OPTIONS``) of one bridge VLAN."""
-    fields = [_attribute(_GOPTS_ID, struct.pack("=H", vlan))]
+    fields = attribute(_GOPTS_ID, struct.pack("=H", vlan))
     for name, value in options.items():
         kind, layout = VLAN_OPTIONS[name]
-        fields.append(_attribute(kind, struct.pack(layout, value)))
-    return _vlan_message(_RTM_NEWVLAN, NLM_F_ACK, bridge, _attribute(_VLANDB_GLOBAL_OPTIONS, *fields))
+        fields += attribute(kind, struct.pack(layout, value))
+    return _vlan_message(_RTM_NEWVLAN, NLM_F_ACK, bridge, attribute(_VLANDB_GLOBAL_OPTIONS, fields))
 
 
 def vlan_router_port(port: int, vlan: int, router: int) -> bytes:
     """Return the netlink message that sets a bridge port's multicast router mode (``mcast_router``) in one
     VLAN.
     """
-    info = _attribute(_ENTRY_INFO, struct.pack("=HH", _ONLY_OPTIONS, vlan))
-    body = _attribute(_VLANDB_ENTRY, info, _attribute(_ENTRY_MCAST_ROUTER, bytes((router,))))
+    info = attribute(_ENTRY_INFO, struct.pack("=HH", _ONLY_OPTIONS, vlan))
+    body = attribute(_VLANDB_ENTRY, info + _u8(_ENTRY_MCAST_ROUTER, router))
     return _vlan_message(_RTM_NEWVLAN, NLM_F_ACK, port, body)
 
 
 def read_vlan_state(socket: NetlinkSocket, bridge: int, vlan: int) -> tuple[bytes, bytes]:
     """Return the encoded querier state and router ports of a VLAN. Either may be empty."""
-    flags = _attribute(_DUMP_FLAGS, struct.pack("=I", _DUMP_GLOBAL))
+    flags = attribute(_DUMP_FLAGS, struct.pack("=I", _DUMP_GLOBAL))
     for message in socket.dump(_vlan_message(_RTM_GETVLAN, NLM_F_DUMP, bridge, flags)):
         for _, start, end in attributes(message, HEADER.size + _VLAN.size, len(message)):
             found = parse_attributes(message[start:end])
@@ -179,11 +181,11 @@ def read_vlan_state(socket: NetlinkSocket, bridge: int, vlan: int) -> tuple[byte
 
 
 def _u8(kind: int, value: int) -> bytes:
-    return _attribute(kind, bytes((value,)))
+    return attribute(kind, bytes((value,)))
 
 
 def _u32(kind: int, value: int) -> bytes:
-    return _attribute(kind, struct.pack("=I", value))
+    return attribute(kind, struct.pack("=I", value))
 
 
 def _milliseconds(kind: int, time_s: float) -> bytes:
@@ -206,12 +208,12 @@ def new_bond(
     if is_passive:
         data.append(_u8(_IFLA_BOND_AD_LACP_ACTIVE, 0))
     if options.arp_interval_s:
-        targets = (_attribute(number, target.packed) for number, target in enumerate(options.arp_targets))
+        targets = (attribute(number, target.packed) for number, target in enumerate(options.arp_targets))
         data.append(_milliseconds(_IFLA_BOND_ARP_INTERVAL, options.arp_interval_s))
-        data.append(_attribute(_IFLA_BOND_ARP_IP_TARGET, *targets))
+        data.append(attribute(_IFLA_BOND_ARP_IP_TARGET, b"".join(targets)))
         data.append(_u32(_IFLA_BOND_ARP_VALIDATE, _VALIDATIONS.index(options.arp_validate)))
-    fields = _attribute(_IFLA_IFNAME, name), _attribute(_IFLA_ADDRESS, mac), _u32(_IFLA_MTU, mtu)
-    return _message(_RTM_NEWLINK, index, b"".join(fields) + _link_info(b"bond", *data), flags=_CREATE)
+    fields = attribute(_IFLA_IFNAME, name), attribute(_IFLA_ADDRESS, mac), _u32(_IFLA_MTU, mtu)
+    return _message(RTM_NEWLINK, index, b"".join(fields) + _link_info(b"bond", *data), flags=_CREATE)
 
 
 def finish_bond(index: int, options: BondOptions, members: Sequence[int]) -> bytes:
@@ -225,12 +227,12 @@ def finish_bond(index: int, options: BondOptions, members: Sequence[int]) -> byt
     if options.miimon_s:
         data.append(_milliseconds(_IFLA_BOND_UPDELAY, options.updelay_s))
         data.append(_milliseconds(_IFLA_BOND_DOWNDELAY, options.downdelay_s))
-    return _message(_RTM_NEWLINK, index, _link_info(b"bond", *data))
+    return _message(RTM_NEWLINK, index, _link_info(b"bond", *data))
 
 
 def _bond_number(message: bytes, kind: int) -> int:
     """Return a 32-bit option from an RTM_NEWLINK message, or 0 if the link is not a bond or lacks it."""
-    info = parse_attributes(_link_attributes(message).get(_IFLA_LINKINFO, b""))
+    info = parse_attributes(link_attribute(message, _IFLA_LINKINFO))
     if info.get(_IFLA_INFO_KIND) != b"bond\0":
         return 0
     return int.from_bytes(parse_attributes(info[_IFLA_INFO_DATA]).get(kind, b""), sys.byteorder)
@@ -253,14 +255,14 @@ def miimon_s(message: bytes) -> float:
 
 def master_of(message: bytes) -> int:
     """Return the interface index of a link's master, or 0 if it has none."""
-    return int.from_bytes(_link_attributes(message).get(_IFLA_MASTER, b""), sys.byteorder)
+    return int.from_bytes(link_attribute(message, _IFLA_MASTER), sys.byteorder)
 
 
 def set_lacp(bond: int, lacp: str, *, is_fast: bool) -> bytes:
     """Return the message that sets the LACP mode, active or passive, and rate of a bond that is down."""
-    rate = _attribute(_IFLA_BOND_AD_LACP_RATE, bytes((is_fast,)))
-    mode = _attribute(_IFLA_BOND_AD_LACP_ACTIVE, bytes((lacp == "active",)))
-    return _message(_RTM_NEWLINK, bond, _link_info(b"bond", rate, mode))
+    rate = attribute(_IFLA_BOND_AD_LACP_RATE, bytes((is_fast,)))
+    mode = attribute(_IFLA_BOND_AD_LACP_ACTIVE, bytes((lacp == "active",)))
+    return _message(RTM_NEWLINK, bond, _link_info(b"bond", rate, mode))
 
 
 class BondMember:
@@ -270,7 +272,7 @@ class BondMember:
     """
 
     def __init__(self, message: bytes) -> None:
-        info = parse_attributes(_link_attributes(message).get(_IFLA_LINKINFO, b""))
+        info = parse_attributes(link_attribute(message, _IFLA_LINKINFO))
         self._fields: dict[int, bytes] = {}
         if info.get(_IFLA_INFO_SLAVE_KIND) == b"bond\0":
             self._fields = parse_attributes(info[_IFLA_INFO_SLAVE_DATA])
@@ -308,10 +310,6 @@ class BondMember:
         return tuple(self._fields.get(kind, b"\0")[0] for kind in (_ACTOR_PORT_STATE, _PARTNER_PORT_STATE))
 
 
-def _link_attributes(message: bytes) -> dict[int, bytes]:
-    return parse_attributes(message[HEADER.size + _LINK.size :])
-
-
 def has_vlan_filtering() -> bool:
     """Return whether the kernel can create a VLAN-filtering bridge."""
     return _can_create(_FILTERING)
@@ -330,7 +328,7 @@ def _can_create(link_info: bytes) -> bool:
     namespace = create_namespace()
     try:
         with inside(namespace), NetlinkSocket() as socket:
-            socket.request((_message(_RTM_NEWLINK, 0, link_info, flags=_CREATE),))
+            socket.request((_message(RTM_NEWLINK, 0, link_info, flags=_CREATE),))
     except RefusedError as error:
         if error.errno not in {errno.EOPNOTSUPP, errno.EPERM}:
             raise

@@ -3,19 +3,12 @@
 Attribute numbers follow include/uapi/linux/if_link.h. This module performs no I/O.
 """
 
-import struct
+import socket
 from dataclasses import dataclass
 from enum import IntEnum
 
-from pyroute2.netlink.rtnl.ifinfmsg import ifinfmsg
-
-from .messages import encode
-from .netlink import HEADER, NLM_F_DUMP, NLM_F_REQUEST, attributes
-
-RTM_GETLINK = 18
-
-_AF_BRIDGE = 7
-_LINK_BODY = struct.Struct("=BxHiII")
+from _mcast.net.sockets.rtnetlink import HEADER, LINK_BODY, RTM_GETLINK, parse_attributes
+from .netlink import NLM_F_DUMP, attributes, encode_request
 
 
 class OperState(IntEnum):
@@ -57,21 +50,25 @@ class LinkState:
 
 def get_ports() -> bytes:
     """Return the request that dumps the ports of all bridges of a namespace."""
-    message = ifinfmsg()
-    message["family"] = _AF_BRIDGE
-    return encode(message, RTM_GETLINK, NLM_F_REQUEST | NLM_F_DUMP)
+    return encode_request(RTM_GETLINK, NLM_F_DUMP, LINK_BODY.pack(socket.AF_BRIDGE, 0, 0, 0, 0))
 
 
 def get_links() -> bytes:
     """Return the request that dumps all links of a namespace."""
-    return encode(ifinfmsg(), RTM_GETLINK, NLM_F_REQUEST | NLM_F_DUMP)
+    return encode_request(RTM_GETLINK, NLM_F_DUMP, bytes(LINK_BODY.size))
 
 
 def get_link(index: int) -> bytes:
     """Return the netlink request for the state of one interface. The response is a single message."""
-    message = ifinfmsg()
-    message["index"] = index
-    return encode(message, RTM_GETLINK, NLM_F_REQUEST)
+    return encode_request(RTM_GETLINK, 0, LINK_BODY.pack(0, 0, index, 0, 0))
+
+
+def link_attribute(message: bytes, *path: int) -> bytes:
+    """Return the value of a nested attribute in an RTM_NEWLINK message, or b"" if it is absent."""
+    value = message[HEADER.size + LINK_BODY.size :]
+    for kind in path:
+        value = parse_attributes(value).get(kind, b"")
+    return value
 
 
 def link_state(message: bytes) -> LinkState:
@@ -80,9 +77,9 @@ def link_state(message: bytes) -> LinkState:
     The function does not use pyroute2, which takes 0.3 ms per message, because starting a lab may involve
     polling a thousand interfaces.
     """
-    index = int(_LINK_BODY.unpack_from(message, HEADER.size)[2])
+    index = int(LINK_BODY.unpack_from(message, HEADER.size)[2])
     name, oper, port = "", 0, None
-    for kind, start, end in attributes(message, HEADER.size + _LINK_BODY.size, len(message)):
+    for kind, start, end in attributes(message, HEADER.size + LINK_BODY.size, len(message)):
         match kind:
             case 3:  # IFLA_IFNAME
                 name = message[start:end].split(b"\0", 1)[0].decode("ascii", "replace")

@@ -13,13 +13,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import IntEnum
 from ipaddress import IPv4Address, IPv6Address
+from socket import AF_BRIDGE
 
 from _mcast.errors import LabError
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import FilterMode, SourceFilter
+from _mcast.net.sockets.rtnetlink import HEADER
 from _mcast.net.wire.membership import Address
+from .matches import ETHERTYPE_IPV4, ETHERTYPE_IPV6
 from .netlink import (
-    HEADER,
     NLM_F_ACK,
     NLM_F_CREATE,
     NLM_F_DUMP,
@@ -36,7 +38,6 @@ RTM_DELMDB = 85
 RTM_GETMDB = 86
 RTNLGRP_MDB = 26
 
-_AF_BRIDGE = 7
 _BODY = struct.Struct("=BxxxI")
 _ENTRY = struct.Struct("=IBBH16s")
 _MAX_DUMPS = 16
@@ -51,8 +52,6 @@ _MDBA_ROUTER_PATTR_TYPE = 2
 _MDBA_ROUTER_PATTR_INET_TIMER = 3
 _MDBA_ROUTER_PATTR_INET6_TIMER = 4
 _MCAST_INCLUDE = 1
-_ETH_P_IP = b"\x08\x00"
-_ETH_P_IPV6 = b"\x86\xdd"
 
 
 class RouterKind(IntEnum):
@@ -106,7 +105,7 @@ def read_lines(socket: NetlinkSocket) -> Iterator[Member | RouterPort]:
 
     The entries have the same types as the entries that are parsed from netlink notifications.
     """
-    for message in socket.dump(encode_request(RTM_GETMDB, NLM_F_DUMP, _BODY.pack(_AF_BRIDGE, 0))):
+    for message in socket.dump(encode_request(RTM_GETMDB, NLM_F_DUMP, _BODY.pack(AF_BRIDGE, 0))):
         yield from parse(message)
 
 
@@ -135,9 +134,9 @@ def permanent_member(port: int, group: Address, *, present: bool, vlan: int = 0)
 
     ``port`` is an ifindex.
     """
-    protocol = _ETH_P_IP if group.version == 4 else _ETH_P_IPV6
+    protocol = ETHERTYPE_IPV4 if group.version == 4 else ETHERTYPE_IPV6
     entry = _ENTRY.pack(port, _MDB_PERMANENT, 0, vlan, group.packed) + protocol + bytes(2)
-    body = _BODY.pack(_AF_BRIDGE, INTERFACE_INDEX) + attribute(_MDBA_SET_ENTRY, entry)
+    body = _BODY.pack(AF_BRIDGE, INTERFACE_INDEX) + attribute(_MDBA_SET_ENTRY, entry)
     kind, flags = (RTM_NEWMDB, NLM_F_CREATE | NLM_F_EXCL) if present else (RTM_DELMDB, 0)
     return encode_request(kind, NLM_F_ACK | flags, body)
 
@@ -213,7 +212,7 @@ def _member(message: bytes, start: int, end: int, *, bridge: int, present: bool)
     port, _, flags, vlan, group = _ENTRY.unpack_from(message, start)
     protocol_at = start + _ENTRY.size
     protocol = message[protocol_at : protocol_at + 2]
-    if protocol not in {_ETH_P_IP, _ETH_P_IPV6}:
+    if protocol not in {ETHERTYPE_IPV4, ETHERTYPE_IPV6}:
         return
     source: Address | None = None
     include = False
@@ -235,7 +234,7 @@ def _member(message: bytes, start: int, end: int, *, bridge: int, present: bool)
 
 
 def _address(data: bytes, protocol: bytes) -> Address:
-    return IPv4Address(data[:4]) if protocol == _ETH_P_IP else IPv6Address(data[:16])
+    return IPv4Address(data[:4]) if protocol == ETHERTYPE_IPV4 else IPv6Address(data[:16])
 
 
 def _router_port(message: bytes, start: int, end: int, *, bridge: int, present: bool) -> RouterPort:

@@ -21,12 +21,12 @@ from pyroute2.netlink.rtnl.ndmsg import NUD_PERMANENT, ndmsg
 from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
 from _mcast.net.sockets.groups import FAMILIES
+from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_DELLINK, RTM_NEWLINK
 from _mcast.net.wire.membership import Address
 from _mcast.plan.topology.static_routes import StaticRoute
 from .interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
-from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST
+from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST, encode_request
 
-RTM_NEWLINK = 16
 RTM_NEWADDR = 20
 RTM_DELADDR = 21
 RTM_NEWROUTE = 24
@@ -40,7 +40,6 @@ QUEUE_LENGTH = 1000
 
 A veth interface never queues frames, regardless of this setting.
 """
-_RTM_DELLINK = 17
 _IFF_NOARP, _IFF_PROMISC, _IFF_ALLMULTI, _IFF_MULTICAST, _IFF_DYNAMIC = 0x80, 0x100, 0x200, 0x1000, 0x8000
 _USER_FLAGS = _IFF_NOARP | _IFF_PROMISC | _IFF_ALLMULTI | _IFF_MULTICAST | _IFF_DYNAMIC
 _IFF_UP = 1
@@ -315,9 +314,7 @@ def set_link(
 
 def delete_link(index: int) -> bytes:
     """Return the message that deletes a link."""
-    message = ifinfmsg()
-    message["index"] = index
-    return encode(message, _RTM_DELLINK, _CHANGE)
+    return encode_request(RTM_DELLINK, NLM_F_ACK, LINK_BODY.pack(0, 0, index, 0, 0))
 
 
 def move_link(index: int, namespace: int) -> bytes:

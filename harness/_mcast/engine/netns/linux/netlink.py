@@ -11,11 +11,11 @@ import os
 import socket
 import struct
 from collections.abc import Iterable, Iterator, Sequence
-from types import TracebackType
 from typing import Self
 
 from _mcast.errors import LabError
 from _mcast.net.sockets.packet import grow_buffer
+from _mcast.net.sockets.rtnetlink import HEADER
 from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
 
 NETLINK_ROUTE = 0
@@ -30,10 +30,6 @@ NLM_F_EXCL = 0x200
 NLM_F_CREATE = 0x400
 NLM_F_APPEND = 0x800
 
-HEADER = struct.Struct("=IHHII")
-"""The layout of the netlink message header (``struct nlmsghdr``): total length, type, flags, sequence number
-and port ID.
-"""
 
 MAX_BATCH_MESSAGES = 64
 """The maximum number of netlink requests that are sent in one batch.
@@ -135,9 +131,7 @@ class NetlinkSocket:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, value: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *exception: object) -> None:
         self.close()
 
     def fileno(self) -> int:

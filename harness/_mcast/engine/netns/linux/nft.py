@@ -13,7 +13,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 
-from .netlink import NLM_F_APPEND, NLM_F_CREATE, NLM_F_DUMP, NLM_F_EXCL, NLM_F_REQUEST
+from _mcast.net.sockets.rtnetlink import HEADER
+from .netlink import NLM_F_APPEND, NLM_F_CREATE, NLM_F_DUMP, NLM_F_EXCL, encode_request
 
 NFPROTO_NETDEV = 5
 NFPROTO_BRIDGE = 7
@@ -23,8 +24,8 @@ ACCEPT = 1
 _GOTO = -4
 _SUBSYSTEM = 10
 """The nfnetlink subsystem number of nftables (NFNL_SUBSYS_NFTABLES in linux/netfilter/nfnetlink.h)."""
-_HEADER = struct.Struct("=IHHIIBBH")
-"""The message header: struct nlmsghdr followed by struct nfgenmsg."""
+_NFGENMSG = struct.Struct("=B3x")
+"""The address family, which follows the netlink header."""
 _ATTRIBUTE = struct.Struct("=HH")
 _LIST_ELEM = 1
 _TABLE_OWNER = 2
@@ -270,8 +271,7 @@ def go_to(chain: str) -> Expression:
 
 def message(kind: int, family: int, body: bytes, flags: int = 0) -> bytes:
     """Encode one nftables message. NLM_F_REQUEST is always set."""
-    length = _HEADER.size + len(body)
-    return _HEADER.pack(length, _SUBSYSTEM << 8 | kind, NLM_F_REQUEST | flags, 0, 0, family, 0, 0) + body
+    return encode_request(_SUBSYSTEM << 8 | kind, flags, _NFGENMSG.pack(family) + body)
 
 
 def new_table(family: int, name: str, *, owned: bool = False) -> bytes:
@@ -338,7 +338,7 @@ def get_rules(table: str) -> bytes:
 
 def rule_bodies(dump: Iterable[bytes]) -> bytes:
     """Return a dump of rules without the message headers, which differ in every dump."""
-    return b"".join(rule[_HEADER.size :] for rule in dump)
+    return b"".join(rule[HEADER.size + _NFGENMSG.size :] for rule in dump)
 
 
 def flush_chain(family: int, table: str, chain: str) -> bytes:

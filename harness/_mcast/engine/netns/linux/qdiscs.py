@@ -3,8 +3,8 @@
 import struct
 from dataclasses import dataclass
 
-from _mcast.net.sockets.rtnetlink import parse_attributes
-from .netlink import HEADER, NLM_F_DUMP, NetlinkSocket, encode_request
+from _mcast.net.sockets.rtnetlink import HEADER, parse_attributes
+from .netlink import NLM_F_DUMP, NetlinkSocket, encode_request
 
 _RTM_GETQDISC = 38
 _TCA_KIND, _TCA_OPTIONS, _TCA_STATS = 1, 2, 3

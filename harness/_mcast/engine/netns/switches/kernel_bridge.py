@@ -27,6 +27,7 @@ from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PeerKind, PlanSwitch
 from ..links.fabric import Fabric
 from ..links.wiring import BRIDGE
+from ..linux.link_states import link_attribute
 from ..linux.mdb import (
     RTNLGRP_MDB,
     Member,
@@ -38,7 +39,7 @@ from ..linux.mdb import (
     read_router_ports,
 )
 from ..linux.namespaces import inside
-from ..linux.netlink import HEADER, NetlinkSocket, NotificationsLostError
+from ..linux.netlink import NetlinkSocket, NotificationsLostError
 from ..recording.clock import Clock
 from ..recording.journal import LabJournal
 from .mac_table import flush_switch_ports
@@ -62,7 +63,6 @@ _POLL_FRACTION = 1 / 64
 The kernel's timer for that timeout can expire late by up to an eighth of its length.
 """
 _DEFAULT_PRIORITY = 0x8000
-_LINK_BODY = 16
 # linux/if_link.h: the attributes of a bridge's RTM_NEWLINK message that identify the querier.
 _QUERIER_PATH = (18, 2, 47)
 """The path of nested netlink attributes that leads to a bridge's querier state.
@@ -439,7 +439,7 @@ class KernelBridge:
         if self._has_overflowed or not self._behaviour.snooping:
             return
         if (
-            _find_attribute(self._fabric.bridge_link(self.name), _SNOOPING_PATH) == b"\0"
+            link_attribute(self._fabric.bridge_link(self.name), *_SNOOPING_PATH) == b"\0"
             or self._exceeds_limit()
         ):
             for vlan in self._vlans:
@@ -528,15 +528,7 @@ def queriers_in(message: bytes, own: Mapping[Dialect, Address] | None = None) ->
     querier. If ``own`` is given, the unspecified address is replaced with the bridge's own address, or is
     omitted for a protocol in which the bridge cannot send queries.
     """
-    return parse_querier_state(_find_attribute(message, _QUERIER_PATH), own)
-
-
-def _find_attribute(message: bytes, path: Iterable[int]) -> bytes:
-    """Return the value of a nested attribute in an RTM_NEWLINK message, or b"" if it is absent."""
-    value = message[HEADER.size + _LINK_BODY :]
-    for kind in path:
-        value = parse_attributes(value).get(kind, b"")
-    return value
+    return parse_querier_state(link_attribute(message, *_QUERIER_PATH), own)
 
 
 def parse_querier_state(state: bytes, own: Mapping[Dialect, Address] | None) -> dict[Dialect, Address]:

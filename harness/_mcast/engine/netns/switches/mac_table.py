@@ -4,17 +4,14 @@ import socket
 import struct
 from collections.abc import Iterable
 
-from _mcast.net.sockets.rtnetlink import dump, parse_attributes
+from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_SETLINK, dump, parse_attributes
 from _mcast.plan.types.devices import PeerKind, Port
 from ..linux.namespaces import inside
 from ..linux.netlink import NLM_F_ACK, NetlinkSocket, encode_request
+from ..linux.nft import attribute
 
-_RTM_SETLINK = 19
-_AF_BRIDGE = 7
 _NESTED_PROTINFO = 0x8000 | 12
 _IFLA_BRPORT_FLUSH = 24
-_BODY = struct.Struct("=BxHiII HH HH")
-"""An ifinfomsg, followed by an IFLA_PROTINFO attribute that contains one flag (linux/if_link.h)."""
 _RTM_NEWNEIGH, _RTM_GETNEIGH = 28, 30
 _NDA_LLADDR = 2
 _ENTRY = struct.Struct("=B3xi4x")
@@ -25,7 +22,7 @@ def learned_ports(namespace: int, mac: bytes) -> set[str]:
     """Return the ports to which the bridges of a namespace send the frames for a MAC address."""
     ports = set()
     with inside(namespace):
-        for message in dump(_RTM_GETNEIGH, _ENTRY.pack(_AF_BRIDGE, 0), _RTM_NEWNEIGH, "MAC addresses"):
+        for message in dump(_RTM_GETNEIGH, _ENTRY.pack(socket.AF_BRIDGE, 0), _RTM_NEWNEIGH, "MAC addresses"):
             if parse_attributes(message[_ENTRY.size :]).get(_NDA_LLADDR) == mac:
                 ports.add(socket.if_indextoname(_ENTRY.unpack_from(message)[1]))
     return ports
@@ -45,5 +42,6 @@ def flush_switch_ports(namespace: int, ports: Iterable[Port]) -> None:
 
 
 def _flush_message(index: int) -> bytes:
-    body = _BODY.pack(_AF_BRIDGE, 0, index, 0, 0, 8, _NESTED_PROTINFO, 4, _IFLA_BRPORT_FLUSH)
-    return encode_request(_RTM_SETLINK, NLM_F_ACK, body)
+    body = LINK_BODY.pack(socket.AF_BRIDGE, 0, index, 0, 0)
+    body += attribute(_NESTED_PROTINFO, attribute(_IFLA_BRPORT_FLUSH, b""))
+    return encode_request(RTM_SETLINK, NLM_F_ACK, body)

@@ -10,7 +10,6 @@ from _mcast.config.linux_commands import LinuxCommand
 from _mcast.engine.netns.hosts.commands import run_program
 from _mcast.engine.netns.linux import nft
 from _mcast.engine.netns.linux.netlink import (
-    HEADER,
     NETLINK_NETFILTER,
     NLM_F_DUMP,
     NetlinkSocket,
@@ -19,7 +18,7 @@ from _mcast.engine.netns.linux.netlink import (
 )
 from _mcast.errors import LabError
 from _mcast.net.sockets.memberships import THREAD_PROC_NET
-from _mcast.net.sockets.rtnetlink import parse_attributes
+from _mcast.net.sockets.rtnetlink import HEADER, parse_attributes
 from _mcast.net.wire.igmp import ALL_HOSTS
 from _mcast.secrets import redact_rules
 
