@@ -7,6 +7,7 @@ are independent, so a switch that snoops both runs two state machines.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from enum import Enum
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address
@@ -153,33 +154,22 @@ class Dialect(Enum):
 
         Raises ValueError if an address does not belong to the protocol's address family.
         """
-        match self, source, destination:
-            case Dialect.IGMP, IPv4Address(), IPv4Address() | None:
-                return igmp.igmp_frame(
-                    message,
-                    source_mac=source_mac,
-                    source=source,
-                    destination=destination,
-                    destination_mac=destination_mac,
-                    hops=hops,
-                    router_alert=router_alert,
-                )
-            case Dialect.MLD, IPv6Address(), IPv6Address() | None:
-                return mld.mld_frame(
-                    message,
-                    source_mac=source_mac,
-                    source=source,
-                    destination=destination,
-                    destination_mac=destination_mac,
-                    hops=hops,
-                    router_alert=router_alert,
-                )
-            case _:
-                msg = (
-                    f"cannot build an {self.name} frame from {source} to "
-                    f"{destination or 'the default destination'}: wrong address family"
-                )
-                raise ValueError(msg)
+        family, build = _FRAME_BUILDERS[self]
+        if not isinstance(source, family) or not isinstance(destination or source, family):
+            msg = (
+                f"cannot build an {self.name} frame from {source} to "
+                f"{destination or 'the default destination'}: wrong address family"
+            )
+            raise ValueError(msg)
+        return build(
+            message,
+            source_mac=source_mac,
+            source=source,
+            destination=destination,
+            destination_mac=destination_mac,
+            hops=hops,
+            router_alert=router_alert,
+        )
 
     def representable_response_s(self, seconds: float, version: int) -> float:
         """Round a max response time to the value that hosts would decode from a query of the
@@ -190,6 +180,10 @@ class Dialect(Enum):
         return mld.representable_response_s(seconds, version)
 
 
+_FRAME_BUILDERS: dict[Dialect, tuple[type[Address], Callable[..., bytes]]] = {
+    Dialect.IGMP: (IPv4Address, igmp.igmp_frame),
+    Dialect.MLD: (IPv6Address, mld.mld_frame),
+}
 _BY_ETHERTYPE = {
     ethernet.ETHERTYPE_IPV4.to_bytes(2, "big"): Dialect.IGMP,
     ethernet.ETHERTYPE_IPV6.to_bytes(2, "big"): Dialect.MLD,

@@ -65,6 +65,13 @@ def encode(frame: EthernetFrame) -> bytes:
     return HEADER.pack(frame.destination, frame.source, frame.ethertype) + frame.payload
 
 
+def encode_ip(packet: bytes, target: Address, source: bytes, destination: bytes | None = None) -> bytes:
+    """Encode the frame for an IP packet to ``target``. The default destination is a group's MAC address."""
+    mac = multicast_mac(target) if destination is None else destination
+    ethertype = ETHERTYPE_IPV4 if target.version == 4 else ETHERTYPE_IPV6
+    return encode(EthernetFrame(destination=mac, source=source, ethertype=ethertype, payload=packet))
+
+
 def decode(data: bytes) -> EthernetFrame:
     """Parse a frame. Raises Malformed if the header is truncated."""
     if len(data) < HEADER.size:

@@ -13,16 +13,17 @@ import struct
 from ipaddress import IPv4Address
 from typing import assert_never
 
-from . import ethernet, ipv4
+from . import ethernet, ipv4, membership
 from .checksum import checksum, with_checksum
 from .malformed import Malformed, UnknownType
-from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report, addresses
+from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report
 from .records import count_field, decode_query_tail, decode_records, encode_query_tail, encode_records
 from .timecode import SHORT, whole_units
 
 ALL_HOSTS = IPv4Address("224.0.0.1")
 ALL_ROUTERS = IPv4Address("224.0.0.2")
 ALL_V3_ROUTERS = IPv4Address("224.0.0.22")
+DESTINATIONS = (ALL_HOSTS, ALL_ROUTERS, ALL_V3_ROUTERS)
 
 _NO_GROUP = IPv4Address(0)
 _TYPE_QUERY, _TYPE_REPORT_V1, _TYPE_REPORT_V2, _TYPE_LEAVE, _TYPE_REPORT_V3 = 0x11, 0x12, 0x16, 0x17, 0x22
@@ -47,7 +48,7 @@ def encode(message: Message) -> bytes:
     Raises ValueError if the version cannot express the message, a time or count is out of range, or an
     address is IPv6.
     """
-    for address in addresses(message):
+    for address in membership.addresses(message):
         _ipv4(address)
     match message:
         case Query():
@@ -115,7 +116,7 @@ def igmp_frame(
     message cannot be encoded.
     """
     payload = encode(message)
-    target = _destination(message) if destination is None else destination
+    target = destination or _ipv4(membership.default_destination(message, DESTINATIONS))
     packet = ipv4.Ipv4Packet(
         source=source,
         destination=target,
@@ -125,14 +126,7 @@ def igmp_frame(
         router_alert=router_alert,
         payload=payload,
     )
-    return ethernet.encode(
-        ethernet.EthernetFrame(
-            destination=ethernet.multicast_mac(target) if destination_mac is None else destination_mac,
-            source=source_mac,
-            ethertype=ethernet.ETHERTYPE_IPV4,
-            payload=ipv4.encode(packet),
-        )
-    )
+    return ethernet.encode_ip(ipv4.encode(packet), target, source_mac, destination_mac)
 
 
 def parse_igmp_frame(frame: bytes) -> ControlFrame | None:
@@ -160,20 +154,6 @@ def _ipv4(address: Address) -> IPv4Address:
         return address
     msg = f"IGMP requires IPv4 addresses, got {address}"
     raise ValueError(msg)
-
-
-def _destination(message: Message) -> IPv4Address:
-    match message:
-        case Query():
-            return ALL_HOSTS if message.group is None else _ipv4(message.group)
-        case Report():
-            return _ipv4(message.group)
-        case RecordReport():
-            return ALL_V3_ROUTERS
-        case Leave():
-            return ALL_ROUTERS
-        case _:
-            assert_never(message)
 
 
 def _check_query(query: Query) -> None:

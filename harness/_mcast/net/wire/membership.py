@@ -102,6 +102,23 @@ def addresses(message: Message) -> Iterator[Address]:
             assert_never(message)
 
 
+def default_destination(message: Message, groups: tuple[Address, Address, Address]) -> Address:
+    """Return the destination that the RFCs specify for a message.
+
+    ``groups`` contains the protocol's groups for general queries, for leaves and for reports with records.
+    """
+    all_hosts, all_routers, record_routers = groups
+    match message:
+        case Query() | Report():
+            return all_hosts if message.group is None else message.group
+        case Leave():
+            return all_routers
+        case RecordReport():
+            return record_routers
+        case _:
+            assert_never(message)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ControlFrame:
     """An IGMP or MLD message together with the header fields that a switch may inspect.

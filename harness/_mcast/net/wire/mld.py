@@ -14,16 +14,17 @@ import struct
 from ipaddress import IPv6Address
 from typing import assert_never
 
-from . import ethernet, ipv6
+from . import ethernet, ipv6, membership
 from .checksum import checksum, pseudo_header, with_checksum
 from .malformed import Malformed, UnknownType
-from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report, addresses
+from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report
 from .records import count_field, decode_query_tail, decode_records, encode_query_tail, encode_records
 from .timecode import LONG, whole_units
 
 ALL_NODES = IPv6Address("ff02::1")
 ALL_ROUTERS = IPv6Address("ff02::2")
 ALL_V2_ROUTERS = IPv6Address("ff02::16")
+DESTINATIONS = (ALL_NODES, ALL_ROUTERS, ALL_V2_ROUTERS)
 
 _NO_GROUP = IPv6Address(0)
 _TYPE_QUERY, _TYPE_REPORT_V1, _TYPE_DONE, _TYPE_REPORT_V2 = 130, 131, 132, 143
@@ -48,7 +49,7 @@ def encode(message: Message, *, source: IPv6Address, destination: IPv6Address) -
     Raises ValueError if the version cannot express the message, a time or count is out of range, or an
     address is IPv4.
     """
-    for address in addresses(message):
+    for address in membership.addresses(message):
         _ipv6(address)
     match message:
         case Query():
@@ -117,7 +118,7 @@ def mld_frame(
     Raises ValueError if the destination is not multicast and ``destination_mac`` is not given, or if the
     message cannot be encoded.
     """
-    target = _destination(message) if destination is None else destination
+    target = destination or _ipv6(membership.default_destination(message, DESTINATIONS))
     packet = ipv6.Ipv6Packet(
         source=source,
         destination=target,
@@ -126,14 +127,7 @@ def mld_frame(
         router_alert=router_alert,
         payload=encode(message, source=source, destination=target),
     )
-    return ethernet.encode(
-        ethernet.EthernetFrame(
-            destination=ethernet.multicast_mac(target) if destination_mac is None else destination_mac,
-            source=source_mac,
-            ethertype=ethernet.ETHERTYPE_IPV6,
-            payload=ipv6.encode(packet),
-        )
-    )
+    return ethernet.encode_ip(ipv6.encode(packet), target, source_mac, destination_mac)
 
 
 def parse_mld_frame(frame: bytes) -> ControlFrame | None:
@@ -167,20 +161,6 @@ def _ipv6(address: Address) -> IPv6Address:
         return address
     msg = f"MLD requires IPv6 addresses, got {address}"
     raise ValueError(msg)
-
-
-def _destination(message: Message) -> IPv6Address:
-    match message:
-        case Query():
-            return ALL_NODES if message.group is None else _ipv6(message.group)
-        case Report():
-            return _ipv6(message.group)
-        case RecordReport():
-            return ALL_V2_ROUTERS
-        case Leave():
-            return ALL_ROUTERS
-        case _:
-            assert_never(message)
 
 
 def _encode_query(query: Query) -> bytes:

@@ -61,20 +61,13 @@ def hello_frame(hello: Hello, *, source_mac: bytes) -> bytes:
     destination: Address
     match hello.source:
         case IPv4Address():
-            destination, ethertype = ALL_PIM_ROUTERS_V4, ethernet.ETHERTYPE_IPV4
+            destination = ALL_PIM_ROUTERS_V4
             packet = _ipv4_packet(hello.source, with_checksum(data))
         case IPv6Address():
-            destination, ethertype = ALL_PIM_ROUTERS_V6, ethernet.ETHERTYPE_IPV6
+            destination = ALL_PIM_ROUTERS_V6
             before = pseudo_header(hello.source, destination, len(data), PROTOCOL_PIM)
             packet = _ipv6_packet(hello.source, with_checksum(data, before=before))
-    return ethernet.encode(
-        ethernet.EthernetFrame(
-            destination=ethernet.multicast_mac(destination),
-            source=source_mac,
-            ethertype=ethertype,
-            payload=packet,
-        )
-    )
+    return ethernet.encode_ip(packet, destination, source_mac)
 
 
 def carries_pim(frame: bytes) -> bool:

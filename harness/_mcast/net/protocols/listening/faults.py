@@ -7,10 +7,8 @@ name of the message. See RFC 2236 section 2 and RFC 9776 section 4 for IGMP, and
 
 from __future__ import annotations
 
-from typing import assert_never
-
 from _mcast.net.wire import ethernet, igmp, mld
-from _mcast.net.wire.membership import Address, ControlFrame, Leave, Query, RecordReport, Report
+from _mcast.net.wire.membership import Address, ControlFrame, Query, default_destination
 from ..dialect import Dialect
 from .frames import ParsedFrame
 
@@ -57,16 +55,6 @@ def _destination(dialect: Dialect, message: ControlFrame) -> Address:
 
     If the message's group field is not a multicast address, return the actual destination.
     """
-    content = message.message
-    match content:
-        case Query(group=None):
-            return igmp.ALL_HOSTS if dialect is Dialect.IGMP else mld.ALL_NODES
-        case Query(group=group) | Report(group=group):
-            assert group is not None
-            return group if group.is_multicast else message.destination
-        case RecordReport():
-            return igmp.ALL_V3_ROUTERS if dialect is Dialect.IGMP else mld.ALL_V2_ROUTERS
-        case Leave():
-            return igmp.ALL_ROUTERS if dialect is Dialect.IGMP else mld.ALL_ROUTERS
-        case _:
-            assert_never(content)
+    groups = igmp.DESTINATIONS if dialect is Dialect.IGMP else mld.DESTINATIONS
+    expected = default_destination(message.message, groups)
+    return expected if expected.is_multicast else message.destination

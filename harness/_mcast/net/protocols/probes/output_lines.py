@@ -121,7 +121,7 @@ ProbeEvent = (
 )
 
 _OMPING = re.compile(r"^\s*(?P<peer>\S+)\s+: (?P<rest>.*\S)\s*$")
-_O_JOINED = re.compile(r"^joined \(S,G\) = \((?P<source>[^,\s]+), ?(?P<group>[^)\s]+)\), pinging$")
+_O_JOINED = re.compile(r"^joined \(S,G\) = \((?:\*|(?P<source>[^,\s]+)), ?(?P<group>[^)\s]+)\), pinging$")
 _O_ANSWER = re.compile(
     r"^\s*(?P<cast>unicast|multicast|broadcast), seq=(?P<seq>\d{1,18})(?P<dup> \(dup\))?,"
     r" size=(?P<size>\d{1,18}) bytes(?:, dist=(?P<dist>\d{1,18}))?(?:, time=(?P<time>-?[\d.]+) ?ms)?"
@@ -166,8 +166,7 @@ def _omping_event(peer: str, rest: str) -> ProbeEvent | None:
     elif rest == "response message never received":
         event = NoResponse(peer=peer)
     elif joined := _O_JOINED.match(rest):
-        source = None if joined["source"] == "*" else joined["source"]
-        event = JoinEvent(peer=peer, group=joined["group"], source=source)
+        event = JoinEvent(peer=peer, group=joined["group"], source=joined["source"])
     elif answer := _O_ANSWER.match(rest):
         event = _omping_answer(peer, answer)
     elif figures := _O_FIGURES.match(rest):
@@ -207,7 +206,7 @@ def _omping_figures(peer: str, match: re.Match[str]) -> ParsedStatistics:
 
 
 _S_JOINED = re.compile(
-    r"^\s*(?:ssmping|asmping|mcfirst) joined \((?:S|\*),G\) = \((?P<source>[^,\s]+),(?P<group>[^)\s]+)\)"
+    r"^\s*(?:ssmping|asmping|mcfirst) joined \((?:S|\*),G\) = \((?:\*|(?P<source>[^,\s]+)),(?P<group>[^)\s]+)\)"
 )
 _S_PINGING = re.compile(r"^\s*pinging (?P<peer>\S+) from (?P<own>\S+)\s*$")
 _S_ANSWER = re.compile(
@@ -258,9 +257,8 @@ class SsmpingParser:
 
     def _other(self, line: str) -> tuple[ProbeEvent, ...]:
         if joined := _S_JOINED.match(line):
-            source = None if joined["source"] == "*" else joined["source"]
-            self._peer = source or ""
-            return (JoinEvent(group=joined["group"], source=source),)
+            self._peer = joined["source"] or ""
+            return (JoinEvent(group=joined["group"], source=joined["source"]),)
         if pinging := _S_PINGING.match(line):
             # ssmping prints "S" for the source named in the previous line.
             self._peer = self._peer if pinging["peer"] == "S" else pinging["peer"]
@@ -323,8 +321,7 @@ class McFirstParser:
         """Parse a line of mcfirst output and return at most one event."""
         if joined := _S_JOINED.match(line):
             self._count = 0
-            source = None if joined["source"] == "*" else joined["source"]
-            return (JoinEvent(group=joined["group"], source=source),)
+            return (JoinEvent(group=joined["group"], source=joined["source"]),)
         if answer := _M_ANSWER.match(line):
             self._count += 1
             return (
