@@ -206,7 +206,8 @@ def _omping_figures(peer: str, match: re.Match[str]) -> ParsedStatistics:
 
 
 _S_JOINED = re.compile(
-    r"^\s*(?:ssmping|asmping|mcfirst) joined \((?:S|\*),G\) = \((?:\*|(?P<source>[^,\s]+)),(?P<group>[^)\s]+)\)"
+    r"^\s*(?:ssmping|asmping|mcfirst) joined \((?:S|\*),G\) = "
+    r"\((?:\*|(?P<source>[^,\s]+)),(?P<group>[^)\s]+)\)"
 )
 _S_PINGING = re.compile(r"^\s*pinging (?P<peer>\S+) from (?P<own>\S+)\s*$")
 _S_ANSWER = re.compile(
