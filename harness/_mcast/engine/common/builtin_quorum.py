@@ -2,11 +2,9 @@
 
 from collections.abc import Iterator
 
-from _mcast.analysis.observations.model import ClusterQuorum
 from _mcast.net.protocols.probes.program import Endpoint
 from _mcast.net.protocols.quorum.layer import DeviceRoute, QuorumLayer
 from _mcast.net.protocols.quorum.qnetd import QNetd
-from _mcast.net.protocols.quorum.service import QuorumChanged
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast.plan.workloads.quorum_rules import (
@@ -16,7 +14,6 @@ from _mcast.plan.workloads.quorum_rules import (
     find_block,
     quorum_config,
 )
-from .event_records import EventContext
 from .host_programs import ProgramRole, ScheduledProgram, lives
 
 
@@ -48,18 +45,6 @@ def qnetd_servers(plan: Plan, cluster: PlanCorosync, installed: bool) -> Iterato
             stop_s=stop_s,
             killed=killed,
         )
-
-
-def quorum_record(event: QuorumChanged, when: EventContext) -> ClusterQuorum:
-    """Convert a change of a node's quorum state to a record."""
-    return ClusterQuorum(
-        at_s=when.at_s,
-        tool=when.tool,
-        host=when.host,
-        quorate=event.quorate,
-        votes=event.votes,
-        expected_votes=event.expected_votes,
-    )
 
 
 def _server(plan: Plan, cluster: PlanCorosync) -> Endpoint:

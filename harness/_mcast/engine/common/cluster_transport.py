@@ -16,7 +16,7 @@ from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
 from .corosync_config import resolved_addresses
-from .event_records import EventContext, RecordConverter
+from .event_records import EventContext, RecordConverter, with_same_fields
 
 _LOOPBACK_ADDRESSES = ("127.0.0.1", "::1")
 """The addresses of the loopback interface. With udp and udpu, corosync binds to them instead of 127.0.1.1."""
@@ -93,11 +93,7 @@ def _link_record(event: LinkChanged, when: EventContext) -> ClusterLink:
     )
 
 
-def _mtu_record(event: MtuChanged, when: EventContext) -> ClusterMtu:
-    return ClusterMtu(at_s=when.at_s, tool=when.tool, host=when.host, size=event.size)
-
-
 TRANSPORT_RECORDS: Mapping[type[Event], RecordConverter] = {
     LinkChanged: _link_record,
-    MtuChanged: _mtu_record,
+    MtuChanged: with_same_fields(ClusterMtu),
 }

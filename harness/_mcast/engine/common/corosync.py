@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from _mcast.analysis.observations.model import ClusterFormed, ClusterLost
+from _mcast.analysis.observations.model import ClusterFormed, ClusterLost, ClusterQuorum
 from _mcast.config.cluster import Times
 from _mcast.net.protocols.quorum.service import QuorumChanged
 from _mcast.net.protocols.totem.config import TotemConfig
@@ -25,9 +25,9 @@ from _mcast.plan.neighbours import may_change_addresses
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
 from _mcast.plan.workloads.corosync import PlanCorosync
-from .builtin_quorum import create_quorum, qnetd_servers, quorum_record
+from .builtin_quorum import create_quorum, qnetd_servers
 from .cluster_transport import TRANSPORT_RECORDS, create_transport
-from .event_records import COMMON, EventContext
+from .event_records import COMMON, EventContext, with_same_fields
 from .host_programs import ToolKind, address_of
 from .installed_corosync import INSTALLED_COROSYNC, LOGGED_RECORDS
 
@@ -114,7 +114,7 @@ COROSYNC = ToolKind(
         **TRANSPORT_RECORDS,
         RingFormed: _formed,
         RingLost: _lost,
-        QuorumChanged: quorum_record,
+        QuorumChanged: with_same_fields(ClusterQuorum),
         **LOGGED_RECORDS,
     },
     installed=INSTALLED_COROSYNC,

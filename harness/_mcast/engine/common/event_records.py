@@ -4,7 +4,7 @@ This module has no side effects.
 """
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from typing import Any
 
 from _mcast.analysis.observations.model import Record, ToolOutputLine, ToolStatistics
@@ -46,5 +46,17 @@ def _figures(event: PeerStatistics, when: EventContext) -> Record:
 
 RecordConverter = Callable[[Any, EventContext], Record]
 """A function that converts a probe program's event to a run record."""
+
+
+def with_same_fields(record_type: Callable[..., Record]) -> RecordConverter:
+    """Return the converter for an event that has all fields of its record, except for the context."""
+
+    def convert(event: Any, when: EventContext) -> Record:
+        values = {field.name: getattr(event, field.name) for field in fields(event)}
+        return record_type(at_s=when.at_s, tool=when.tool, host=when.host, **values)
+
+    return convert
+
+
 COMMON: Mapping[type[Event], RecordConverter] = {OutputLine: _output_line, PeerStatistics: _figures}
 """The functions that convert events to run records, for the event types that every probe tool can produce."""

@@ -44,7 +44,7 @@ from .corosync_log import (
     StartAborted,
     StartFailed,
 )
-from .event_records import EventContext, RecordConverter
+from .event_records import EventContext, RecordConverter, with_same_fields
 from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, address_of
 lazy from . import pacemaker_config
 
@@ -189,18 +189,6 @@ def _lacks(tool: PlanCorosync, version: str) -> str:
     return f"the installed corosync was built without the {tool.transport.value} transport"
 
 
-def _ring(event: RingLogged, when: EventContext) -> ClusterFormed:
-    return ClusterFormed(
-        at_s=when.at_s, tool=when.tool, host=when.host, ring=event.ring, members=event.members
-    )
-
-
-def _link(event: LinkLogged, when: EventContext) -> ClusterLink:
-    return ClusterLink(
-        at_s=when.at_s, tool=when.tool, host=when.host, peer=event.peer, link=event.link, up=event.up
-    )
-
-
 def _pause(event: PauseLogged, when: EventContext) -> HostDisturbance:
     detail = f'{when.host} logged "{event.message}"'
     return HostDisturbance(
@@ -213,60 +201,22 @@ def _aborted(event: StartAborted, when: EventContext) -> HostDisturbance:
     return HostDisturbance(at_s=when.at_s, what="aborted", host=when.host)
 
 
-def _daemon_exited(event: DaemonExited, when: EventContext) -> ToolCrashed:
-    return ToolCrashed(
-        at_s=when.at_s,
-        tool=when.tool,
-        host=when.host,
-        program=event.program,
-        status=event.status,
-        message=event.message,
-    )
-
-
-def _fencing_ready(event: FencingStarted, when: EventContext) -> FencingReady:
-    del event
-    return FencingReady(at_s=when.at_s, tool=when.tool, host=when.host)
-
-
-def _reload(event: ReloadLogged, when: EventContext) -> ClusterReload:
-    del event
-    return ClusterReload(at_s=when.at_s, tool=when.tool, host=when.host)
-
-
-def _reload_rejected(event: ReloadRejected, when: EventContext) -> ClusterReloadRejected:
-    return ClusterReloadRejected(
-        at_s=when.at_s,
-        tool=when.tool,
-        host=when.host,
-        message=event.message,
-        is_fatal=event.is_fatal,
-        was_received=event.was_received,
-    )
-
-
-def _start_failed(event: StartFailed, when: EventContext) -> ClusterStartFailed:
-    return ClusterStartFailed(
-        at_s=when.at_s, tool=when.tool, host=when.host, message=event.message, program=event.program
-    )
-
-
 def _reload_note(event: ReloadNoted, when: EventContext) -> Remark:
     text = f"corosync on {when.host} did not apply all of the reload at {when.at_s:.1f} s: {event.message}"
     return Remark(at_s=when.at_s, text=text)
 
 
 LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
-    RingLogged: _ring,
-    LinkLogged: _link,
+    RingLogged: with_same_fields(ClusterFormed),
+    LinkLogged: with_same_fields(ClusterLink),
     PauseLogged: _pause,
-    ReloadLogged: _reload,
-    ReloadRejected: _reload_rejected,
+    ReloadLogged: with_same_fields(ClusterReload),
+    ReloadRejected: with_same_fields(ClusterReloadRejected),
     ReloadNoted: _reload_note,
-    StartFailed: _start_failed,
+    StartFailed: with_same_fields(ClusterStartFailed),
     StartAborted: _aborted,
-    DaemonExited: _daemon_exited,
-    FencingStarted: _fencing_ready,
+    DaemonExited: with_same_fields(ToolCrashed),
+    FencingStarted: with_same_fields(FencingReady),
 }
 INSTALLED_COROSYNC = InstalledProgram(
     command_lines=_command_lines,

@@ -1,6 +1,8 @@
 """What tools do becomes records: what follows each other is one, and nothing is lost or told twice."""
 
+from dataclasses import fields
 from ipaddress import IPv4Address, IPv6Address
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -12,6 +14,8 @@ from _mcast.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
+from _mcast.engine.common.corosync import COROSYNC
+from _mcast.engine.common.event_records import EventContext
 from _mcast.engine.common.probe_records import ToolRecords, names_by_address
 from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from _mcast.net.protocols.probes.cast import AnswerCast
@@ -257,3 +261,11 @@ def test_source_filter_tracks_joins_and_leaves(told):
         ("n1", 3, GROUP, None),
     ]
     assert n1.has_ended
+
+
+@pytest.mark.parametrize("event_type", COROSYNC.records, ids=lambda event_type: event_type.__name__)
+def test_every_corosync_event_converts_to_a_record(event_type):
+    event = event_type(**{field.name: MagicMock() for field in fields(event_type)})
+    context = EventContext(at_s=1.5, tool=3, host="n1", name=str)
+
+    assert COROSYNC.records[event_type](event, context).at_s == 1.5
