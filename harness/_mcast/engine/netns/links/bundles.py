@@ -10,7 +10,6 @@ from typing import Protocol
 from _mcast.plan.types.bonds import BondOptions
 from ..linux import layers, link_states, messages
 from ..linux.link_states import OperState
-from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket
 from .cabling import Bundle, LinkEndpoint
 from .wiring import End
@@ -162,5 +161,4 @@ class Bundles:
         return indexes.index(active) if active in indexes else None
 
     def _socket_on(self, device: str) -> NetlinkSocket:
-        with inside(self.namespace_of(device)):
-            return NetlinkSocket()
+        return NetlinkSocket(namespace=self.namespace_of(device))

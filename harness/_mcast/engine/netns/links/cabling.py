@@ -12,13 +12,8 @@ from itertools import count
 from _mcast.errors import LabError
 from ..linux.messages import VethEnd
 from ..linux.sockets import INTERFACE, INTERFACE_INDEX
-from .wiring import HOST_BRIDGE_PORT, BundleSpec, End, HostSpec, LinkSpec, SwitchSpec
+from .wiring import HOST_BRIDGE_PORT, MAX_BRIDGE_PORTS, BundleSpec, End, HostSpec, LinkSpec, SwitchSpec
 
-MAX_PORTS = 1023
-"""The kernel's limit on the number of ports per bridge (BR_MAX_PORTS - 1).
-
-In tests, the kernel rejected the 1024th port.
-"""
 RELAY = "(relay)"
 """The device name of the userspace relay that sits in the middle of each link that can be delayed.
 
@@ -205,6 +200,8 @@ def _number_ports(
         # (linkwatch_urgent_event).
         ports[end] = _FIRST_PORT_INDEX + len(ports)
         counts[switch] += 1
-        if counts[switch] > MAX_PORTS:
-            raise LabError(f"{switch} has more than {MAX_PORTS} ports, the kernel's limit for a bridge")
+        if counts[switch] > MAX_BRIDGE_PORTS:
+            raise LabError(
+                f"{switch} has more than {MAX_BRIDGE_PORTS} ports, the kernel's limit for a bridge"
+            )
     return ports

@@ -97,8 +97,7 @@ class Fabric:
             raise_fd_limit(len(self._hosts) * 2 + len(self._switches) * 3 + _SPARE_FDS)
             self._wiring.build()
             for name in self._switches:
-                with inside(self._wiring.switch_fd(name)):
-                    self._sockets[name] = NetlinkSocket()
+                self._sockets[name] = NetlinkSocket(namespace=self._wiring.switch_fd(name))
             self._configure_ports()
             self._configure_hosts(self._hosts.values())
             for switch in self._switches.values():
@@ -435,9 +434,7 @@ class Fabric:
         self._host_request(host, batch)
 
     def _host_request(self, host: str, batch: Sequence[bytes | bytearray]) -> None:
-        with inside(self.host_fd(host)):
-            socket = NetlinkSocket()
-        with socket:
+        with NetlinkSocket(namespace=self.host_fd(host)) as socket:
             socket.request(batch, f"configure {self._hosts[host].interface} of {host}")
 
 

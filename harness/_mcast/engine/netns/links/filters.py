@@ -16,7 +16,6 @@ from _mcast.plan.types.filters import FilterKind, FilterRule, SwitchFilter
 from _mcast.plan.types.model import End, Plan
 from ..linux import error_hints, matches, nft
 from ..linux.messages import name_field
-from ..linux.namespaces import inside
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from ..linux.nft import Base, Cmp, Expression, Hook, Meta, Rule
 from .fabric import Fabric
@@ -88,8 +87,7 @@ class InstalledTables:
     def socket(self, namespace: int) -> NetlinkSocket:
         """Return the socket that owns the tables in a namespace."""
         if namespace not in self._sockets:
-            with inside(namespace):
-                self._sockets[namespace] = NetlinkSocket(NETLINK_NETFILTER)
+            self._sockets[namespace] = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
         return self._sockets[namespace]
 
     def replace(self, tables: Iterable[FilterTable], purpose: str) -> None:

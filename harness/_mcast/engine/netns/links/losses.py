@@ -177,8 +177,7 @@ class Losses:
         self._lost, self._needs = drop_action(unnoticed=unnoticed, logged=logged)
         self._table = f"losses-{device}"
         self._is_there = False
-        with inside(namespace):
-            self._socket = NetlinkSocket(NETLINK_NETFILTER)
+        self._socket = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
 
     def set(self, impairments: Iterable[Impairment]) -> None:
         """Replace the interface's packet loss rules in one transaction, so that they match the given

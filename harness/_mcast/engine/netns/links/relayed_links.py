@@ -9,7 +9,6 @@ import os
 from collections.abc import Mapping
 
 from ..linux import messages
-from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket
 from .cabling import InnerEnd
 from .wiring import End
@@ -24,8 +23,7 @@ class RelayedLinks:
     def __init__(self, namespace: int, inner: Mapping[End, InnerEnd]) -> None:
         self.fd = namespace
         self._inner = inner
-        with inside(namespace):
-            self._socket = NetlinkSocket()
+        self._socket = NetlinkSocket(namespace=namespace)
 
     def name(self, outer: End) -> str:
         """Return the name of the relay interface that is connected to the given host or switch port.

@@ -13,10 +13,8 @@ from functools import cache
 from ipaddress import IPv6Address, IPv6Interface
 from pathlib import Path
 
-from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
-
 from .address_setup import IFA_F_NODAD
-from .messages import RTM_DELADDR, RTM_NEWADDR, Template, encode_change, encode_new
+from .messages import Attributes, Template, encode_address
 
 MLDV1_REPORT_INTERVAL_MS = 10_000
 MLDV2_REPORT_INTERVAL_MS = 1_000
@@ -88,13 +86,8 @@ def _write(path: str, value: int) -> None:
 @cache
 def _template(index: int, prefix_length: int, *, gone: bool) -> Template:
     sentinel = bytes(range(0x21, 0x31))
-    message = ifaddrmsg()
-    message["family"] = socket.AF_INET6
-    message["prefixlen"] = prefix_length
-    message["index"] = index
-    message["flags"] = IFA_F_NODAD
-    message["attrs"] = [("IFA_ADDRESS", str(IPv6Address(sentinel)))]
-    image = encode_change(message, RTM_DELADDR) if gone else encode_new(message, RTM_NEWADDR)
+    attrs: Attributes = [("IFA_ADDRESS", str(IPv6Address(sentinel)))]
+    image = encode_address(index, socket.AF_INET6, prefix_length, attrs, flags=IFA_F_NODAD, gone=gone)
     return Template(image, {"address": sentinel})
 
 

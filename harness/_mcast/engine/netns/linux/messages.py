@@ -188,16 +188,6 @@ def encode(message: nlmsg, kind: int, flags: int) -> bytes:
     return bytes(message.data)
 
 
-def encode_new(message: nlmsg, kind: int) -> bytes:
-    """Encode a netlink request that creates an object. The request fails if the object already exists."""
-    return encode(message, kind, _NEW)
-
-
-def encode_change(message: nlmsg, kind: int) -> bytes:
-    """Encode a request that changes or removes an existing object."""
-    return encode(message, kind, _CHANGE)
-
-
 def _link(index: int, attrs: Attributes, flags: int = _CHANGE, *, up: bool | None = None) -> bytes:
     message = ifinfmsg()
     message["index"] = index
@@ -473,7 +463,7 @@ def _route(
         attributes.append(("RTA_PRIORITY", metric))
     message["attrs"] = attributes
     if gone:
-        return encode_change(message, _RTM_DELROUTE)
+        return encode(message, _RTM_DELROUTE, _CHANGE)
     return encode(message, RTM_NEWROUTE, _CHANGE | NLM_F_CREATE | NLM_F_REPLACE)
 
 
@@ -530,19 +520,24 @@ def host_settings(index: int, settings: HostSettings) -> bytearray:
     )
 
 
+def encode_address(
+    index: int, family: int, prefix_length: int, attrs: Attributes, *, flags: int = 0, gone: bool
+) -> bytes:
+    """Encode the request that adds an address to an interface or removes the address."""
+    message = ifaddrmsg()
+    message.update(family=family, prefixlen=prefix_length, flags=flags, index=index, attrs=attrs)
+    return encode(message, RTM_DELADDR, _CHANGE) if gone else encode(message, RTM_NEWADDR, _NEW)
+
+
 @cache
 def _address_template(index: int, prefix_length: int, *, gone: bool) -> Template:
     local, here, broadcast = (_sentinel(place, 4) for place in range(3))
-    message = ifaddrmsg()
-    message["family"] = socket.AF_INET
-    message["prefixlen"] = prefix_length
-    message["index"] = index
-    message["attrs"] = [
+    attrs: Attributes = [
         ("IFA_ADDRESS", str(IPv4Address(here))),
         ("IFA_LOCAL", str(IPv4Address(local))),
         ("IFA_BROADCAST", str(IPv4Address(broadcast))),
     ]
-    image = encode_change(message, RTM_DELADDR) if gone else encode_new(message, RTM_NEWADDR)
+    image = encode_address(index, socket.AF_INET, prefix_length, attrs, gone=gone)
     return Template(image, {"local": local, "here": here, "broadcast": broadcast})
 
 

@@ -11,12 +11,14 @@ import os
 import socket
 import struct
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import nullcontext
 from typing import Self
 
 from _mcast.errors import LabError
 from _mcast.net.sockets.packet import grow_buffer
 from _mcast.net.sockets.rtnetlink import HEADER
 from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
+from .namespaces import inside
 
 NETLINK_ROUTE = 0
 NETLINK_NETFILTER = 12
@@ -115,13 +117,14 @@ def split(data: bytes) -> Iterator[tuple[int, int, int, bytes]]:
 
 
 class NetlinkSocket:
-    """A socket of one netlink family, opened in the calling thread's current namespace.
+    """A socket of one netlink family, opened in ``namespace`` or else in the calling thread's namespace.
 
     Without a ``port`` ID, the kernel chooses a random one if the process already has such a socket.
     """
 
-    def __init__(self, family: int = NETLINK_ROUTE, *, port: int = 0) -> None:
-        self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, family)
+    def __init__(self, family: int = NETLINK_ROUTE, *, namespace: int | None = None, port: int = 0) -> None:
+        with nullcontext() if namespace is None else inside(namespace):
+            self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, family)
         self._socket.setsockopt(_SOL_NETLINK, _NETLINK_CAP_ACK, 1)
         self._socket.setsockopt(_SOL_NETLINK, _NETLINK_EXT_ACK, 1)
         if port:

@@ -26,6 +26,7 @@ from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
 from _mcast.scenario.profiles import DataPlane, load
 lazy from _mcast.config.linux_commands import find_virtual_time_need
 from ..hosts.router import WIRE_RESPONSE_S
+from ..links.wiring import MAX_BRIDGE_PORTS
 from . import relay_limits, router_limits
 lazy from . import device_limits
 
@@ -58,11 +59,6 @@ MAX_HOSTS = 5000
 
 Each lab host needs a network namespace, and one machine cannot be expected to support more namespaces than
 this.
-"""
-MAX_BRIDGE_PORTS = 1023
-"""The maximum number of ports on a Linux bridge (BR_MAX_PORTS - 1).
-
-The kernel rejects the 1024th port with EXFULL.
 """
 _FIXED_BRIDGE_SETTINGS = (
     "lookup",

@@ -103,9 +103,7 @@ class LivePorts:
 
     def _wait_for_updelay(self, host: PlanHost, wait: Callable[[float], None]) -> None:
         """Wait until the bonds of a host use all members, as they do on a host that has been up for long."""
-        with inside(self._fabric.host_fd(host.name)):
-            socket = NetlinkSocket()
-        with socket:
+        with NetlinkSocket(namespace=self._fabric.host_fd(host.name)) as socket:
             updelay_s = max(map(layers.updelay_s, socket.dump(get_links())))
             limit_s = time.monotonic() + updelay_s + _NEGOTIATION_LIMIT_S
             while updelay_s and time.monotonic() < limit_s:

@@ -139,8 +139,7 @@ class StormGuards:
         table = f"{_TABLE}-{len(self._guards)}"
         rate_per_s = _UNICAST_FACTOR * (_SPARE_RATE_PER_S + _stream_rate_per_s(self._plan))
         rules = [(*selector, *_drop_above(rate_per_s, burst=rate_per_s)) for selector in _OF_KNOWN_RATE]
-        with inside(namespace):
-            owner = NetlinkSocket(NETLINK_NETFILTER, port=_FIRST_PORT_ID + len(self._guards))
+        owner = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace, port=_FIRST_PORT_ID + len(self._guards))
         guard = _Guard(device=name, table=table, namespace=namespace, owner=owner)
         self._load(guard, [(nft.NFPROTO_NETDEV, nft.Hook.NETDEV_EGRESS, port)], rules)
 
@@ -153,8 +152,7 @@ class StormGuards:
         chains += [(nft.NFPROTO_BRIDGE, nft.Hook.FORWARD, None)] if has_bridges else []
         if not chains:
             return
-        with inside(namespace):
-            owner = NetlinkSocket(NETLINK_NETFILTER)
+        owner = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
         self._load(_Guard(device=name, table=_TABLE, namespace=namespace, owner=owner), chains, self._rules)
 
     def _load(self, guard: _Guard, chains: Sequence[_Chain], rules: Sequence[nft.Rule]) -> None:

@@ -14,7 +14,6 @@ from ..links.fabric import Fabric
 from ..links.relay_bypass import connect_interfaces
 from ..linux import error_hints
 from ..linux.messages import name_field
-from ..linux.namespaces import inside
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from ..linux.nft import (
     DROP,
@@ -45,8 +44,7 @@ class BondDriver(PassthroughSwitch):
     def __init__(self, bond: PlanSwitch, namespace: int, carrying: Iterable[str]) -> None:
         self.name = bond.name
         self._cables = tuple(port.name for port in bond.ports[1:])
-        with inside(namespace):
-            self._socket = NetlinkSocket(NETLINK_NETFILTER)
+        self._socket = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
         made = [new_table(NFPROTO_BRIDGE, _TABLE)]
         made += [new_chain(NFPROTO_BRIDGE, _TABLE, name, hook, _PRIORITY) for name, hook, _ in _CHAINS]
         self._socket.transaction((*made, *self._rules(carrying)), self.name, needs=error_hints.DATA_PLANE)
@@ -75,6 +73,5 @@ class PatchPanel(PassthroughSwitch):
         for port, member in zip(ports, fabric.bundles.members_of((bond.name, stem.name)), strict=True):
             sinks[port.name] = member.veth.index
             sinks[member.veth.name] = fabric.port_index(bond.name, port.name)
-        with inside(fabric.switch_fd(bond.name)):
-            self._socket = NetlinkSocket(NETLINK_NETFILTER)
+        self._socket = NetlinkSocket(NETLINK_NETFILTER, namespace=fabric.switch_fd(bond.name))
         connect_interfaces(self._socket, sinks)

@@ -18,7 +18,6 @@ from _mcast.net.protocols.snooping_config import PLAIN_FORWARDING, ForwardingSet
 from _mcast.net.protocols.storm_control import PortLimit
 from ..linux import error_hints
 from ..linux.messages import name_field
-from ..linux.namespaces import inside
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from ..linux.nft import (
     DROP,
@@ -115,8 +114,7 @@ class DataPlane:
     """
 
     def __init__(self, namespace: int) -> None:
-        with inside(namespace):
-            self._socket = NetlinkSocket(NETLINK_NETFILTER)
+        self._socket = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
         self._modes = dict.fromkeys(Dialect, LayerForwarding())
         self._members: dict[Entry, SourceFilter] = {}
         self._routers: dict[tuple[Dialect, str], None] = {}

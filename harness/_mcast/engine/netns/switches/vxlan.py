@@ -47,8 +47,7 @@ class VxlanSwitch(PassthroughSwitch):
         self._interface_of = interface_of
         self._devices: dict[str, int] = {}
         self._members: set[str] = set()
-        with inside(namespace):
-            self._socket = NetlinkSocket()
+        self._socket = NetlinkSocket(namespace=namespace)
         for number, (port, host) in enumerate(vxlan.endpoints):
             bridge = _FIRST_INDEX + 2 * number
             mac = next(candidate.mac for candidate in switch.ports if candidate.name == port)

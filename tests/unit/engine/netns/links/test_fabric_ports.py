@@ -4,9 +4,8 @@ from ipaddress import IPv4Address
 
 import pytest
 
-from _mcast.engine.netns.links.cabling import MAX_PORTS
 from _mcast.engine.netns.links.fabric import Fabric
-from _mcast.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
+from _mcast.engine.netns.links.wiring import MAX_BRIDGE_PORTS, HostSpec, LinkSpec, SwitchSpec
 from _mcast.errors import LabError
 
 SWITCHES = [SwitchSpec(name=name, mac="02:00:00:01:00:01") for name in ("sw1", "sw2")]
@@ -41,7 +40,7 @@ def test_link_ends_have_distinct_interface_indexes() -> None:
         ([host("n1", "p9")], "port p9 of sw1 is used twice"),
         ([host("n1", "p1", "sw7")], "sw7, which is not a switch"),
         ([host("n1", "p1"), host("n1", "p2")], "two devices in the network have the same name"),
-        ([host(f"n{n}", f"q{n}") for n in range(MAX_PORTS + 1)], "more than 1023 ports"),
+        ([host(f"n{n}", f"q{n}") for n in range(MAX_BRIDGE_PORTS + 1)], "more than 1023 ports"),
     ],
 )
 def test_invalid_fabrics_are_rejected(hosts: list[HostSpec], said: str) -> None:
