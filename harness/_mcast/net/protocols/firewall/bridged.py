@@ -8,7 +8,7 @@ interfaces and connection state are therefore constant, and only conditions on h
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 
 from .conditions import (
@@ -228,6 +228,7 @@ class Flattener:
         return sample
 
 
+@dataclass(slots=True)
 class _Resolver:
     """Reduces rules to conditions on the ``variable`` fields. All other fields have the ``sample``'s values.
 
@@ -236,19 +237,13 @@ class _Resolver:
     fragment other than the first.
     """
 
-    def __init__(
-        self,
-        path: BridgePath,
-        version: int,
-        sample: PacketState,
-        variable: set[Field],
-        *,
-        later: bool = False,
-    ) -> None:
-        self._path, self._version, self._sample, self._variable = path, version, sample, variable
-        self._later = later
-        self.guessed: set[str] = set()
-        self.never: set[str] = set()
+    path: BridgePath
+    version: int
+    sample: PacketState
+    variable: set[Field]
+    later: bool = False
+    guessed: set[str] = field(default_factory=set)
+    never: set[str] = field(default_factory=set)
 
     def resolve(self, rule: FirewallRule) -> FirewallRule:
         """Return an equivalent rule without unknown parts, or else a rule that only reports its packets."""
@@ -265,11 +260,11 @@ class _Resolver:
         return plain
 
     def _result(self, match: UnknownMatch, rule: FirewallRule) -> bool | None:
-        if self._later and match.tests_fragments and match.assumed is not None:
+        if self.later and match.tests_fragments and match.assumed is not None:
             return not match.assumed
         if match.kind is not MatchKind.BRIDGE_PORT:
             return None if match.kind is MatchKind.RATE and match.assumed else match.assumed
-        port = self._path.ingress if match.field is Field.IN_INTERFACE else self._path.egress
+        port = self.path.ingress if match.field is Field.IN_INTERFACE else self.path.egress
         if match.subject and not port:
             self.guessed.add(rule.text)
         return (not match.subject or _port_pattern(match.subject).holds(port)) is not match.negated
@@ -277,7 +272,7 @@ class _Resolver:
     def _is_known(self, condition: Condition) -> bool:
         for part in simple_conditions([condition]):
             is_masked = isinstance(part, RangeCondition) and part.bits != -1
-            if part.field in _UNKNOWN_FIELDS or (is_masked and part.field in self._variable):
+            if part.field in _UNKNOWN_FIELDS or (is_masked and part.field in self.variable):
                 return False
         return True
 
@@ -288,12 +283,12 @@ class _Resolver:
         return AnyOf(options=options, negated=condition.negated)
 
     def _reduce_part(self, condition: RangeCondition | NameCondition) -> RangeCondition | NameCondition:
-        if condition.field in self._variable:
+        if condition.field in self.variable:
             return condition
         if condition.field not in _TYPED_ADDRESSES:
-            return exactly(Field.VERSION, self._version, negated=not self._sample.matches(condition))
-        if self._version == 4:
-            broadcast = int(self._path.broadcast)
+            return exactly(Field.VERSION, self.version, negated=not self.sample.matches(condition))
+        if self.version == 4:
+            broadcast = int(self.path.broadcast)
             types = {"broadcast": [(0, 0xFFFFFF), (broadcast, broadcast), (0xFFFFFFFF, 0xFFFFFFFF)]}
             types["multicast"] = [(0xE0000000, 0xEFFFFFFF)]
         else:

@@ -173,12 +173,9 @@ def chains_of(tables: Tables, family: str, table: str, text: str) -> dict[str, C
     return chains
 
 
-def call(tables: Tables, tool: str, arguments: tuple[str, ...], text: str, table: str = "") -> None:
+def call(tables: Tables, tool: str, arguments: tuple[str, ...], text: str) -> None:
     """Parse one iptables or ip6tables command and apply it to ``tables``. Raises UnsupportedRuleError."""
-    spec = read_spec(tool, arguments, text)
-    if table:
-        spec.table = table
-    Call(tables, tool, spec, text).run()
+    Call(tables, tool, read_spec(tool, arguments, text), text).run()
 
 
 def restore(tables: Tables, tool: str, text: str) -> None:

@@ -7,10 +7,13 @@ from copy import copy
 from dataclasses import dataclass, field
 from functools import cached_property
 from ipaddress import ip_network
-from typing import Protocol
+from typing import TYPE_CHECKING
 
 from .conditions import AnyOf, Condition, Field, MatchKind, UnknownMatch, simple_conditions
 from .packet import TCP, ConntrackState, Direction, OwnAddress, Packet, address_type, link_type
+
+if TYPE_CHECKING:
+    from .rules import Chain
 
 SYN, ACK = 0x02, 0x10
 _FRAGMENT_HEADER = 44
@@ -24,14 +27,6 @@ _TRANSPORT_FIELDS = (
     Field.MESSAGE_TYPE,
     Field.MESSAGE_CODE,
 )
-
-
-class BaseChain(Protocol):
-    """The position of a chain that is attached to a hook."""
-
-    @property
-    def precedes_conntrack(self) -> bool:
-        """Whether the chain runs before connection tracking."""
 
 
 def _tcp_flags(packet: Packet) -> int:
@@ -98,7 +93,7 @@ class PacketState:
         self.tracked, self.uncertain = piece.tracked, piece.uncertain
         self.values[Field.MARK] = piece.values[Field.MARK]
 
-    def enter(self, base: BaseChain) -> None:
+    def enter(self, base: Chain) -> None:
         """Update the conntrack fields on entering a base chain."""
         state = ConntrackState.INVALID if base.precedes_conntrack else self._packet.tracked_state
         self.values[Field.STATE] = state.value if self.tracked else ConntrackState.UNTRACKED.value
