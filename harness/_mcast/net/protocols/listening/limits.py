@@ -6,8 +6,8 @@ counted but not stored, and the listener's summary reports the omission.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from typing import Generic, TypeVar
+from collections.abc import Callable
+from typing import TypeVar
 
 MAX_NETWORKS = 64
 """The maximum number of combinations of protocol and VLAN that a listener tracks.
@@ -42,43 +42,25 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 
-class BoundedTable(Generic[K, V]):
-    """A dictionary with a maximum size. ``refused`` counts the rejected insertions."""
+class BoundedTable(dict[K, V]):
+    """A dictionary that ``get_or_create`` fills up to a maximum size. ``refused`` counts the rejections."""
 
-    __slots__ = ("_capacity", "_items", "refused")
+    __slots__ = ("_capacity", "refused")
 
     def __init__(self, most: int) -> None:
-        self._items: dict[K, V] = {}
+        super().__init__()
         self._capacity = most
         self.refused = 0
-
-    def __len__(self) -> int:
-        return len(self._items)
-
-    def __contains__(self, key: K) -> bool:
-        return key in self._items
-
-    def get(self, key: K) -> V | None:
-        """Return the value for a key, or None if the key is absent."""
-        return self._items.get(key)
 
     def get_or_create(self, key: K, make: Callable[[], V]) -> V | None:
         """Return the value for a key, creating the value with ``make`` if the key is absent.
 
         If the table is full, count the rejection and return None.
         """
-        found = self._items.get(key)
+        found = self.get(key)
         if found is None:
-            if len(self._items) >= self._capacity:
+            if len(self) >= self._capacity:
                 self.refused += 1
                 return None
-            found = self._items[key] = make()
+            found = self[key] = make()
         return found
-
-    def values(self) -> Iterator[V]:
-        """Iterate over the values in insertion order."""
-        return iter(self._items.values())
-
-    def items(self) -> Iterator[tuple[K, V]]:
-        """Iterate over the keys and values in insertion order."""
-        return iter(self._items.items())

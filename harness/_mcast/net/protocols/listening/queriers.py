@@ -145,13 +145,9 @@ class Queriers:
                     last_s=self.last_s,
                 )
             )
-        before = self._elected
+        before = self._election.querier_address
         self._election.expire(due_s)
         return events + self._changed(before, due_s, "its queries stopped and the querier timeout expired")
-
-    @property
-    def _elected(self) -> Address | None:
-        return None if self._election.elected is None else self._election.elected.address
 
     def _record_query(
         self, querier: _Querier, frame: ParsedFrame, query: Query, wrong: tuple[str, ...], now: float
@@ -192,14 +188,14 @@ class Queriers:
         return silence_s
 
     def _elect(self, source: Address, querier: _Querier | None, now: float) -> list[Event]:
-        before = self._elected
+        before = self._election.querier_address
         if querier is not None and before is not None and not self._election.accepts(source, now):
             querier.queries_after_losing += 1
         self._election.receive_query(source, "", now)
         return self._changed(before, now, f"a query was received from {source}")
 
     def _changed(self, before: Address | None, now: float, why: str) -> list[Event]:
-        after = self._elected
+        after = self._election.querier_address
         if before == after:
             return []
         change = QuerierChanged(
@@ -223,7 +219,7 @@ class Queriers:
             max_response_s=None if querier.last_query is None else querier.last_query.max_response_s,
             robustness=(querier.last_query.robustness or None) if querier.last_query else None,
             query_interval_s=(querier.last_query.query_interval_s or None) if querier.last_query else None,
-            wins=address == self._elected,
+            wins=address == self._election.querier_address,
             asked_after_losing=querier.queries_after_losing,
             other_macs=querier.other_macs,
             faults=tuple(querier.faults),
