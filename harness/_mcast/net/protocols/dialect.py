@@ -32,6 +32,8 @@ Caching helps because every device on a frame's path parses the frame, and hosts
 repeatedly.
 """
 _READ_CACHE_SIZE = 1 << 10
+_read_igmp = lru_cache(maxsize=_PARSE_CACHE_SIZE)(igmp.parse_igmp_frame)
+_read_mld = lru_cache(maxsize=_PARSE_CACHE_SIZE)(mld.parse_mld_frame)
 
 
 class Dialect(Enum):
@@ -137,6 +139,13 @@ class Dialect(Enum):
         """
         return _read_igmp(frame) if self is Dialect.IGMP else _read_mld(frame)
 
+    def parse_valid(self, frame: bytes) -> ControlFrame | None:
+        """Like ``parse``, but return None for a malformed frame too."""
+        try:
+            return _read_igmp(frame) if self is Dialect.IGMP else _read_mld(frame)
+        except Malformed:
+            return None
+
     def frame(
         self,
         message: Message,
@@ -196,10 +205,7 @@ def read(frame: bytes) -> tuple[Dialect, ControlFrame] | None:
     dialect = Dialect.of_frame(frame)
     if dialect is None:
         return None
-    try:
-        found = dialect.parse(frame)
-    except Malformed:
-        return None
+    found = dialect.parse_valid(frame)
     return None if found is None else (dialect, found)
 
 
@@ -269,13 +275,3 @@ def source_specific(group: Address) -> bool:
     if group.version == 4:
         return number >> 24 == _SOURCE_SPECIFIC_V4
     return number >> 116 == _SOURCE_SPECIFIC_V6 and number >> 96 & 0xFFFF == 0
-
-
-@lru_cache(maxsize=_PARSE_CACHE_SIZE)
-def _read_igmp(frame: bytes) -> ControlFrame | None:
-    return igmp.parse_igmp_frame(frame)
-
-
-@lru_cache(maxsize=_PARSE_CACHE_SIZE)
-def _read_mld(frame: bytes) -> ControlFrame | None:
-    return mld.parse_mld_frame(frame)

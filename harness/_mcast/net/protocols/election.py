@@ -61,27 +61,23 @@ class Election:
         """
         self._other_queriers: Deadlines[Address] = Deadlines()
         self._ports: dict[Address, str] = {}
-        self._elected: ElectedQuerier | None = None
-
-    @property
-    def elected(self) -> ElectedQuerier | None:
+        self.elected: ElectedQuerier | None = None
         """The current querier, or None if none is known."""
-        return self._elected
 
     @property
     def querier_address(self) -> Address | None:
         """The address of the current querier, or None if none is known."""
-        return None if self._elected is None else self._elected.address
+        return None if self.elected is None else self.elected.address
 
     @property
     def won(self) -> bool:
         """Whether the local device has won the election and is the querier."""
-        return self._own is not None and self._elected == ElectedQuerier(address=self._own, port="")
+        return self._own is not None and self.elected == ElectedQuerier(address=self._own, port="")
 
     @property
     def lost(self) -> bool:
         """Whether another device is the querier."""
-        return self._elected is not None and not self.won
+        return self.elected is not None and not self.won
 
     def enter(self, own: Address, cause: TableChangeCause) -> list[Effect]:
         """Enter the querier election with the source address ``own``.
@@ -108,7 +104,7 @@ class Election:
         """Return whether ``source`` is the current querier, or would win the election by sending a query."""
         if source.is_unspecified and not self.zero_address_wins:
             return False
-        believed = self._elected
+        believed = self.elected
         if self.won and not self.yields:
             return source == self._own
         if believed is None:
@@ -205,10 +201,10 @@ class Election:
         return self._own is not None and (self._own.is_unspecified or int(other) < int(self._own))
 
     def _update_winner(self, cause: TableChangeCause) -> list[Effect]:
-        before, after = self._elected, self._winner()
+        before, after = self.elected, self._winner()
         if before == after:
             return []
-        self._elected = after
+        self.elected = after
         return [
             TableChange(
                 table=SnoopingTable.QUERIER,

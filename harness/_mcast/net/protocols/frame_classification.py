@@ -10,8 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..wire import membership
-from ..wire.malformed import Malformed
-from ..wire.membership import Address, RecordType
+from ..wire.membership import EXCLUDE_RECORDS, Address
 from .deadlines import Timer
 from .header_checks import passes_header_checks
 from .learning import MemberLearning
@@ -72,10 +71,7 @@ class FrameClassifier:
         return meaning
 
     def _read(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameClassification:
-        try:
-            read = config.dialect.parse(frame)
-        except Malformed:
-            return self._shared(config, port)
+        read = config.dialect.parse_valid(frame)
         if read is None or not passes_header_checks(config, read) or config.rejects(read.message, port):
             return self._shared(config, port)
         if not config.recognises(router_alert=read.router_alert) or not config.understands(read.message):
@@ -85,7 +81,7 @@ class FrameClassifier:
                 only_joins = self._learning.only_joins(report.group, version)
                 group, to = report.group, config.relay_reports_to
             case membership.RecordReport(records=(record,)):
-                joins = record.type in (RecordType.IS_EX, RecordType.TO_EX) and not record.sources
+                joins = record.type in EXCLUDE_RECORDS and not record.sources
                 only_joins = joins and self._learning.only_joins(record.group, None)
                 group, to = record.group, config.relay_records_to
             case _:

@@ -17,7 +17,6 @@ from random import Random
 from typing import assert_never
 
 from ..wire import membership
-from ..wire.malformed import Malformed
 from ..wire.membership import Address, GroupRecord, Message
 from . import report_size
 from .deadlines import SmallDeadlines
@@ -63,7 +62,7 @@ class MembershipHost:
         "_timers",
         "_timers_stale",
         "_uses_records",
-        "_version",
+        "version",
     )
 
     def __init__(self, config: HostConfig, chance: Random, *, port: str = "eth0") -> None:
@@ -73,8 +72,13 @@ class MembershipHost:
         self._robustness = config.robustness
         self._query_interval_s = config.query_interval_s
         self._newest = config.newest_version
-        self._version = self._newest
-        self._uses_records = self._version >= config.dialect.records_version
+        self.version = self._newest
+        """The IGMP or MLD version that the host currently uses.
+
+        The host uses its newest supported version, unless it has recently received a query of an older
+        version. In that case, the host uses the oldest version that it has recently received.
+        """
+        self._uses_records = self.version >= config.dialect.records_version
         self._may_ignore = bool(config.ignores) or (config.linux and config.dialect is Dialect.MLD)
         self._joined: dict[Address, JoinedGroup] = {}
         self._general = Timer(TimerPurpose.ANSWER, None)
@@ -102,15 +106,6 @@ class MembershipHost:
 
         The fast path ``receive_repeated_query`` defers this update.
         """
-
-    @property
-    def version(self) -> int:
-        """The IGMP or MLD version that the host currently uses.
-
-        The host uses its newest supported version, unless it has recently received a query of an older
-        version. In that case, the host uses the oldest version that it has recently received.
-        """
-        return self._version
 
     def memberships(self) -> tuple[tuple[Address, SourceFilter], ...]:
         """Return each joined group with its source filter, in the order of joining."""
@@ -178,7 +173,7 @@ class MembershipHost:
         """
         if self._uses_records:
             return self._report_state()
-        reports = (membership.Report(version=self._version, group=group) for group in self._joined)
+        reports = (membership.Report(version=self.version, group=group) for group in self._joined)
         return [effect for report in reports for effect in self._send(report)]
 
     def receive(self, frame: bytes, now: float) -> list[Effect]:
@@ -187,10 +182,7 @@ class MembershipHost:
         A query starts report timers, and another host's report may cancel a pending report. Malformed frames
         are dropped.
         """
-        try:
-            read = self._config.dialect.parse(frame)
-        except Malformed:
-            return []
+        read = self._config.dialect.parse_valid(frame)
         return (
             [received_entry(self._port, read)] if read is not None and self.receive_parsed(read, now) else []
         )
@@ -310,7 +302,7 @@ class MembershipHost:
 
     def _send_leave(self, gone: JoinedGroup) -> list[Effect]:
         """Send a leave if this host was the last to report the group (RFC 2236 section 3)."""
-        has_leaves = self._version >= self._config.dialect.leaves_version
+        has_leaves = self.version >= self._config.dialect.leaves_version
         if not (gone.spoke_last and has_leaves and self._config.leaves):
             return []
         return self._send(membership.Leave(group=gone.group))
@@ -365,7 +357,7 @@ class MembershipHost:
         if query.version < self._newest:
             present_s = self._robustness * self._query_interval_s + response_s
             self._older_queriers.set(query.version, now + present_s)
-            if query.version < self._version:
+            if query.version < self.version:
                 self._update_version()
         if config.linux and self._uses_records and query.version == config.dialect.records_version:
             self._adopt_robustness(query.robustness)
@@ -399,7 +391,7 @@ class MembershipHost:
         elif len(self._joined) == 1:
             (known,) = self._joined.values()
             version, report = known.said
-            if version != self._version:
+            if version != self.version:
                 return None
             timer = known.answer
         else:
@@ -466,8 +458,8 @@ class MembershipHost:
         section 7.2.1).
         """
         version = min((self._newest, *self._older_queriers.pending()))
-        if version != self._version:
-            self._version = version
+        if version != self.version:
+            self.version = version
             self._uses_records = version >= self._config.dialect.records_version
             self._forget_pending(keeps_answer=self._config.linux and self._config.dialect is Dialect.IGMP)
 
@@ -564,9 +556,9 @@ class MembershipHost:
             delay_s = self._rng.uniform(0, self._config.unsolicited_v2_s)
             self._timers.set(known.answer, now + delay_s)
         version, report = known.said
-        if version != self._version:
-            report = self._send(membership.Report(version=self._version, group=known.group))
-            known.said = (self._version, report)
+        if version != self.version:
+            report = self._send(membership.Report(version=self.version, group=known.group))
+            known.said = (self.version, report)
         return list(report)
 
     def _send_records(self, records: tuple[GroupRecord, ...]) -> list[Effect]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..wire.membership import Address, GroupRecord, RecordType
+from ..wire.membership import EXCLUDE_RECORDS, Address, GroupRecord, RecordType
 from .membership import Entry
 
 MAX_TRACKED_HOSTS = 512
@@ -44,7 +44,7 @@ class TrackedHosts:
         self._expire(entry, now)
         hosts = self._hosts_of(entry)
         listed = hosts.pop(host, {})
-        excludes = record.type in {RecordType.IS_EX, RecordType.TO_EX}
+        excludes = record.type in EXCLUDE_RECORDS
         named: tuple[Address | None, ...] = (None, *record.sources) if excludes else record.sources
         dropped: Iterable[Address] = ()
         if record.type in {RecordType.ALLOW, RecordType.BLOCK}:

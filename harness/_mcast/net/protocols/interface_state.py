@@ -8,6 +8,9 @@ from ..wire.membership import Address
 from .effects import ANY_SOURCE, FilterMode, SourceFilter
 from .host import NO_SOURCE
 
+STACK_SOCKET = -1
+"""A placeholder socket number for the groups that a host's network stack joins automatically."""
+
 
 class InterfaceFilters:
     """The multicast source filters of the sockets on one host interface, keyed by group and socket number."""

@@ -17,7 +17,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from ..wire import membership
-from ..wire.membership import Address, GroupRecord, RecordType
+from ..wire.membership import EXCLUDE_RECORDS, Address, GroupRecord, RecordType
 from .bridge_table import ALL_SNOOPERS, MAX_BRIDGE_SOURCES, BridgeDatabase
 from .causes import CauseKind, TableChangeCause, caused_by
 from .deadlines import deadline_after
@@ -31,8 +31,7 @@ from .queued_membership import GroupQueue, QueuedMembershipTable
 from .snooping_config import GroupLimit, SnoopingConfig
 
 _WHOLE_GROUP = Queries(group=True)
-_MODE_EXCLUDE = (RecordType.IS_EX, RecordType.TO_EX)
-_MODE_INCLUDE = (RecordType.IS_IN, RecordType.TO_IN)
+_INCLUDE_RECORDS = (RecordType.IS_IN, RecordType.TO_IN)
 
 
 class MemberLearning:
@@ -146,7 +145,7 @@ class MemberLearning:
                 break
             if not self._is_learnable(record.group) or self._config.rejects(_as_report(record), port):
                 continue
-            if record.type in _MODE_EXCLUDE and self._ignores_any_source(record.group):
+            if record.type in EXCLUDE_RECORDS and self._ignores_any_source(record.group):
                 continue
             entry = (record.group, port)
             if not self._config.source_filtering:
@@ -209,7 +208,7 @@ class MemberLearning:
         """Process a group record on a switch that does not track sources (RFC 4541 section 2.1.2)."""
         intent = intent_of(record)
         if self._config.every_record_joins:
-            leaves = record.type in _MODE_INCLUDE and not record.sources
+            leaves = record.type in _INCLUDE_RECORDS and not record.sources
             intent = Intent.LEAVE if leaves else Intent.JOIN
         match intent:
             case Intent.JOIN:
@@ -234,9 +233,9 @@ class MemberLearning:
                 sources = ()
         if kind is RecordType.TO_IN and self._cannot_leave(entry, now):
             return []
-        if kind in _MODE_EXCLUDE and not sources:
+        if kind in EXCLUDE_RECORDS and not sources:
             return self._join(entry, source, now, kind)
-        enters = kind in _MODE_EXCLUDE or (kind is not RecordType.BLOCK and bool(sources))
+        enters = kind in EXCLUDE_RECORDS or (kind is not RecordType.BLOCK and bool(sources))
         if enters and not self._admits(entry):
             return []
         self._confirm(entry, kind, sources)
@@ -252,7 +251,7 @@ class MemberLearning:
         config, table, kind = self._config, self.table, record.type
         sources = self._within_source_limit(entry, record.sources)
         added = () if kind is RecordType.BLOCK and not table.excludes(entry) else sources
-        if not (added or kind in _MODE_EXCLUDE or entry in table) or not self._admits(entry, added):
+        if not (added or kind in EXCLUDE_RECORDS or entry in table) or not self._admits(entry, added):
             return []
         self._confirm(entry, kind, sources)
         until_s = deadline_after(now, config.membership_interval_s)
@@ -317,7 +316,7 @@ class MemberLearning:
         """Notify the switch's querier of a report that may answer its pending last member queries."""
         if self.querier is None:
             return
-        if kind in _MODE_EXCLUDE:
+        if kind in EXCLUDE_RECORDS:
             self.querier.confirm(*entry)
         elif kind is not RecordType.BLOCK:
             self.querier.confirm_sources(*entry, sources)

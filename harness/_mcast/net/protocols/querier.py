@@ -16,10 +16,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from typing import Final
 
 from ..wire import membership
-from ..wire.malformed import Malformed
-from ..wire.membership import Address, RecordType
+from ..wire.membership import EXCLUDE_RECORDS, Address, RecordType
 from .causes import CauseKind, TableChangeCause
 from .deadlines import Deadlines, earliest
 from .dialect import can_have_members
@@ -30,7 +30,6 @@ from .last_member_queries import LastMemberQueries, SpecificQuery
 from .querier_config import QuerierConfig
 from .query_validation import is_suspicious
 
-_EXCLUDE_RECORDS = (RecordType.IS_EX, RecordType.TO_EX)
 _STARTED = TableChangeCause(kind=CauseKind.QUERIER_STARTED)
 _STOPPED = TableChangeCause(kind=CauseKind.QUERIER_STOPPED)
 _CONFIGURED = TableChangeCause(kind=CauseKind.QUERIER_CONFIGURED)
@@ -46,7 +45,8 @@ class Querier:
     def __init__(
         self, config: QuerierConfig, *, ports: Sequence[str] = (), election: Election | None = None
     ) -> None:
-        self._config = config
+        self.config: Final = config
+        """The querier's configuration. It cannot be changed, so new settings require a new ``Querier``."""
         self._ports = tuple(ports)
         self.unreachable_ports: frozenset[str] = frozenset()
         """The ports on which the querier's queries count as sent but never reach the network.
@@ -73,7 +73,8 @@ class Querier:
         self._port_timers: Deadlines[str] = Deadlines()
         """The next general query on each port of a Linux bridge that has left the common schedule."""
         self._port_startup_left: dict[str, int] = {}
-        self._general_queries = 0
+        self.general_queries = 0
+        """The number of general queries sent, excluding those for a single port."""
         self._cached_general: tuple[tuple[str, ...], list[Effect]] | None = None
         """The egress ports and send actions of the last general query, cached for reuse by the next general
         query.
@@ -85,14 +86,9 @@ class Querier:
         )
 
     @property
-    def config(self) -> QuerierConfig:
-        """The querier's configuration. It cannot be changed, so new settings require a new ``Querier``."""
-        return self._config
-
-    @property
     def membership_interval_s(self) -> float:
         """The Group Membership Interval, which follows the timers of the elected querier."""
-        return (self._adopted if self._election.lost else self._config).membership_interval_s
+        return (self._adopted if self._election.lost else self.config).membership_interval_s
 
     @property
     def is_active(self) -> bool:
@@ -103,11 +99,6 @@ class Querier:
     def is_silent(self) -> bool:
         """Whether this querier sends no queries because it is stopped or another querier has been elected."""
         return not self._running or self._election.lost
-
-    @property
-    def general_queries(self) -> int:
-        """The number of general queries sent, excluding those for a single port."""
-        return self._general_queries
 
     @property
     def has_pending_queries(self) -> bool:
@@ -129,11 +120,11 @@ class Querier:
         If a start delay is configured, the querier only listens until the delay has passed, as Cisco SG300
         and Dell Force10 switches do.
         """
-        if not self._config.dialect.can_query_from(self._config.address):
+        if not self.config.dialect.can_query_from(self.config.address):
             return []
         self._running = True
-        if self._config.start_delay_s:
-            self._candidacy_at_s = now + self._config.start_delay_s
+        if self.config.start_delay_s:
+            self._candidacy_at_s = now + self.config.start_delay_s
             self._candidacy_cause = cause
             return []
         return self._enter_election(now, cause)
@@ -158,7 +149,7 @@ class Querier:
         self._candidacy_at_s, self._candidacy_cause = other._candidacy_at_s, other._candidacy_cause
         self._next_general_s, self._startup_left = other._next_general_s, other._startup_left
         self._port_timers, self._port_startup_left = other._port_timers, other._port_startup_left
-        return [] if self.is_active else self._election.enter(self._config.address, _CONFIGURED)
+        return [] if self.is_active else self._election.enter(self.config.address, _CONFIGURED)
 
     def receive(self, port: str, frame: bytes, now: float) -> list[Effect]:
         """Process a frame received by a standalone router. Malformed frames are dropped.
@@ -168,17 +159,14 @@ class Querier:
         or TO_IN record (RFC 9776 section 6.4.2). MLD queries are dropped unless their source is link-local
         (RFC 9777 section 5.1.14) or ::.
         """
-        try:
-            read = self._config.dialect.parse(frame)
-        except Malformed:
-            return []
+        read = self.config.dialect.parse_valid(frame)
         return [] if read is None else self._receive_parsed(port, read, now)
 
     def _receive_parsed(self, port: str, read: membership.ControlFrame, now: float) -> list[Effect]:
         if not self._running:
             return []
         if isinstance(read.message, membership.Query):
-            valid = self._config.dialect.can_query_from(read.source) or read.source.is_unspecified
+            valid = self.config.dialect.can_query_from(read.source) or read.source.is_unspecified
             if not valid:
                 return []
             if not self.accepts_query(read):
@@ -192,7 +180,7 @@ class Querier:
         interval_s = query.query_interval_s
         if interval_s and (exact := self.exact_intervals_s.get(source)):
             interval_s = min(exact, key=lambda exact_s: abs(exact_s - query.query_interval_s))
-        adopted = self._config.adopting(query.robustness, interval_s)
+        adopted = self.config.adopting(query.robustness, interval_s)
         self._election.interval_s = adopted.other_querier_present_interval_s
         if self._election.accepts(source, now):
             self._adopted = adopted
@@ -202,7 +190,7 @@ class Querier:
 
         A query is excluded if the local querier is configured to treat such queries as forged.
         """
-        config = self._config
+        config = self.config
         return not any(
             is_suspicious(query, doubt, config.address, config.prefix_length) for doubt in config.ignores
         )
@@ -216,7 +204,7 @@ class Querier:
         match read.message:
             case membership.Report(group=group):
                 pass
-            case membership.RecordReport(records=(record,)) if record.type in _EXCLUDE_RECORDS:
+            case membership.RecordReport(records=(record,)) if record.type in EXCLUDE_RECORDS:
                 group = record.group
             case _:
                 return False
@@ -238,7 +226,7 @@ class Querier:
         Do nothing if this is not the elected querier, if the version is IGMPv1 (which has no such query), if
         unanswered queries for the group are already in progress, or if the group is never pruned.
         """
-        if not self._may_query(group) or self._config.version < self._config.dialect.leaves_version:
+        if not self._may_query(group) or self.config.version < self.config.dialect.leaves_version:
             return []
         return self._send_specific(self._follow_ups.query_group((group, port), now))
 
@@ -248,7 +236,7 @@ class Querier:
         The bridge has a query timer for each port, and restarts it with the last member query time. The
         general queries on that port then follow a separate schedule.
         """
-        config = self._config
+        config = self.config
         if not self._may_query(group) or not config.last_member_count:
             return []
         self._port_startup_left.setdefault(port, self._startup_left)
@@ -263,7 +251,7 @@ class Querier:
 
         Do nothing if the querier's protocol version does not support source lists.
         """
-        if not self._may_query(group) or not self._config.supports_sources:
+        if not self._may_query(group) or not self.config.supports_sources:
             return []
         return self._send_specific(self._follow_ups.query_sources((group, port), sources, now))
 
@@ -304,7 +292,7 @@ class Querier:
         if not self.is_active:
             return
         for port in self._ports:
-            self._port_startup_left[port] = self._config.startup_query_count
+            self._port_startup_left[port] = self.config.startup_query_count
             self._port_timers.set(port, now)
 
     def query_now(self, now: float) -> list[Effect]:
@@ -343,8 +331,8 @@ class Querier:
         )
 
     def _enter_election(self, now: float, cause: TableChangeCause) -> list[Effect]:
-        self._startup_left = self._config.startup_query_count
-        return self._election.enter(self._config.address, cause) + self._apply_election(now)
+        self._startup_left = self.config.startup_query_count
+        return self._election.enter(self.config.address, cause) + self._apply_election(now)
 
     def _apply_election(self, now: float) -> list[Effect]:
         """Start or stop sending queries according to the election result (RFC 2236 section 7).
@@ -354,7 +342,7 @@ class Querier:
         """
         if self.is_active and self._next_general_s is None:
             if self._election.first_come:
-                self._startup_left = self._config.startup_query_count
+                self._startup_left = self.config.startup_query_count
             return self._send_general(now)
         if not self.is_active:
             self._next_general_s = None
@@ -398,7 +386,7 @@ class Querier:
             case RecordType.TO_IN:
                 self.confirm_sources(group, port, sources)
                 return self.query_group(group, port, now)
-            case RecordType.BLOCK if self._config.supports_sources:
+            case RecordType.BLOCK if self.config.supports_sources:
                 return self.query_sources(group, port, sources, now)
             case RecordType.BLOCK:
                 return self.query_group(group, port, now)
@@ -409,9 +397,9 @@ class Querier:
 
     def _send_general(self, now: float) -> list[Effect]:
         self._startup_left = max(self._startup_left - 1, 0)
-        self._general_queries += 1
+        self.general_queries += 1
         self._next_general_s = now + self._general_interval_s(self._startup_left)
-        renamed = self._election.enter(self._config.address, _CONFIGURED)
+        renamed = self._election.enter(self.config.address, _CONFIGURED)
         ports = self._ports
         if self._port_startup_left:
             ports = tuple(port for port in ports if port not in self._port_timers)
@@ -422,14 +410,14 @@ class Querier:
         return renamed + self._cached_general[1]
 
     def _general_interval_s(self, startup_left: int) -> float:
-        return self._config.startup_query_interval_s if startup_left else self._config.query_interval_s
+        return self.config.startup_query_interval_s if startup_left else self.config.query_interval_s
 
     def _send_specific(self, queries: Iterable[SpecificQuery]) -> list[Effect]:
         """Send group-specific and group-and-source-specific queries.
 
         A query whose source list does not fit in one frame is split into several queries.
         """
-        most = self._config.dialect.max_query_sources
+        most = self.config.dialect.max_query_sources
         effects: list[Effect] = []
         for query in queries:
             for first in range(0, len(query.sources) or 1, most):
@@ -438,7 +426,7 @@ class Querier:
         return effects
 
     def _general(self) -> membership.Query:
-        return self._query(membership.Query(max_response_s=self._config.max_response_s))
+        return self._query(membership.Query(max_response_s=self.config.max_response_s))
 
     def _specific(self, query: SpecificQuery) -> membership.Query:
         return self._query(
@@ -446,7 +434,7 @@ class Querier:
                 group=query.group,
                 sources=query.sources,
                 suppress=query.suppress,
-                max_response_s=self._config.last_member_interval_s,
+                max_response_s=self.config.last_member_interval_s,
             )
         )
 
@@ -455,9 +443,9 @@ class Querier:
 
         Only IGMPv3 and MLDv2 queries carry the querier's timer settings.
         """
-        if not self._config.supports_sources:
-            return replace(query, version=self._config.version)
-        config = self._config
+        if not self.config.supports_sources:
+            return replace(query, version=self.config.version)
+        config = self.config
         return replace(
             query,
             version=config.version,
@@ -467,7 +455,7 @@ class Querier:
         )
 
     def _send(self, query: membership.Query, ports: Sequence[str]) -> list[Effect]:
-        config = self._config
+        config = self.config
         frame = config.dialect.frame(
             query, source_mac=config.mac, source=config.address, router_alert=config.router_alert
         )

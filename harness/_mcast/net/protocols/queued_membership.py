@@ -12,14 +12,13 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from ..wire.membership import Address, RecordType
+from ..wire.membership import EXCLUDE_RECORDS, Address, RecordType
 from .causes import CauseKind, TableChangeCause
 from .effects import SnoopingTable, TableChange
 from .membership import CachedEntry, Entry, MembershipTable, Queries
 
 _AGED = TableChangeCause(kind=CauseKind.MEMBER_AGED_IN_TURN)
 _LEFT = TableChangeCause(kind=CauseKind.LAST_MEMBER_LEFT)
-_JOINS = (RecordType.IS_EX, RecordType.TO_EX)
 
 
 class GroupQueue:
@@ -79,7 +78,7 @@ class QueuedMembershipTable(MembershipTable):
         A join moves the group to the end of the ageing queue.
         """
         changes, queries = super().record(entry, kind, sources, until_s, cause)
-        if kind in _JOINS:
+        if kind in EXCLUDE_RECORDS:
             group = entry[0]
             self._own[group] = None
             self._queue.reported(group)

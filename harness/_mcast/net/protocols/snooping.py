@@ -485,9 +485,7 @@ class SnoopingSwitch:
         if self._config.report_suppression:
             self._suppression.queried(group, until_s)
             if group is None:
-                self._suppression.keep_records_of(
-                    group for group in self._suppression.with_records if self._learning.table.ports_of(group)
-                )
+                self._suppression.keep_exemptions(self._learning.table.ports_of)
 
     def _relay_ports(self, to: RelayTo) -> tuple[str, ...]:
         if self._config.floods_reports and self._forwarding.floods_everything:

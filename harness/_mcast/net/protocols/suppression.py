@@ -9,7 +9,7 @@ IGMPv3 or MLDv2 records have been received for the group, because each record ma
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from collections.abc import Callable
 
 from ..wire.membership import Address
 
@@ -21,13 +21,6 @@ class ReportSuppression:
         self._relayed: set[Address] = set()
         self._with_records: set[Address] = set()
         self._answers_until_s = -math.inf
-
-    @property
-    def with_records(self) -> frozenset[Address]:
-        """The groups that are exempt from report suppression because an IGMPv3 or MLDv2 record was received
-        for them.
-        """
-        return frozenset(self._with_records)
 
     def queried(self, group: Address | None, until_s: float) -> None:
         """Record a query, so that the next report for the queried group is forwarded.
@@ -74,9 +67,9 @@ class ReportSuppression:
         self._relayed.discard(group)
         self._with_records.discard(group)
 
-    def keep_records_of(self, groups: Iterable[Address]) -> None:
-        """Replace the set of groups that are exempt from report suppression with the given groups."""
-        self._with_records = set(groups)
+    def keep_exemptions(self, has_members: Callable[[Address], object]) -> None:
+        """End the exemption from report suppression for the groups that have no members left."""
+        self._with_records = set(filter(has_members, self._with_records))
 
     def clear(self) -> None:
         """Discard all state."""

@@ -11,6 +11,7 @@ HEADER = struct.Struct("=IHHII")
 LINK_BODY = struct.Struct("=BxHiII")
 """struct ifinfomsg: the family, hardware type, interface index, flags and change mask."""
 RTM_NEWLINK, RTM_DELLINK, RTM_GETLINK, RTM_SETLINK = 16, 17, 18, 19
+RTM_NEWNEIGH, RTM_GETNEIGH = 28, 30
 _ATTRIBUTE = struct.Struct("=HH")
 _REQUEST_DUMP = 0x301
 _NLMSG_ERROR, _NLMSG_DONE = 2, 3

@@ -34,6 +34,9 @@ class RecordType(IntEnum):
     BLOCK = 6
 
 
+EXCLUDE_RECORDS = (RecordType.IS_EX, RecordType.TO_EX)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Query:
     """A membership query. It is a general query if ``group`` is None.
