@@ -65,6 +65,12 @@ class ScheduledProgram:
 
 KILLED = -9
 """The exit status of a program whose host has crashed. ``subprocess`` uses this value for SIGKILL."""
+FAILED = 1
+INTERRUPTS = 2
+"""The number of interrupts that are sent to force a probe program to exit.
+
+After the first interrupt, a program may still be notifying its peers that it is leaving.
+"""
 
 
 def lives(

@@ -21,7 +21,7 @@ from _mcast.net.protocols.firewall.frames import packet_from_frame, udp_packet
 from _mcast.net.protocols.firewall.packet import LOOPBACK, ConntrackState, Direction, Packet
 from _mcast.net.protocols.host import NO_SOURCE, REPORT_DELAY_S, MembershipHost
 from _mcast.net.protocols.host_config import HostConfig
-from _mcast.net.protocols.interface_state import InterfaceFilters
+from _mcast.net.protocols.interface_state import STACK_SOCKET, InterfaceFilters
 from _mcast.net.protocols.last_hop_router import LastHopRouter
 from _mcast.net.wire.ethernet import is_addressed_to
 from _mcast.net.wire.membership import Address, ControlFrame, Query
@@ -37,8 +37,6 @@ lazy from .firewall_limits import InterfaceFirewall
 
 INTERFACE = "eth0"
 _NO_MAC = bytes(6)
-_STACK_SOCKET = -1
-"""A placeholder socket number for the groups that the host's network stack joins automatically."""
 
 PacketFilter = Callable[[Direction, Packet], bool]
 """A function that returns whether a host's firewall lets a packet pass."""
@@ -185,7 +183,7 @@ class SimulatedHost:
     def join_own_groups(self) -> None:
         """Join the groups that the network stack joins automatically."""
         for group in self.plan.own_groups:
-            self.want(group, _STACK_SOCKET, ANY_SOURCE)
+            self.want(group, STACK_SOCKET, ANY_SOURCE)
 
     def join(self, stream: PlanStream, sources: tuple[Address, ...], *, by_route: bool) -> int:
         """Join a stream's group, restricted to ``sources`` if the stream is source-specific.
@@ -284,7 +282,7 @@ class SimulatedHost:
                 self.rejoin((Dialect.MLD,), carrier=True)
             group = solicited_node(plan.address6)
             if group != solicited_node(plan.link_local):
-                self.want(group, _STACK_SOCKET, ANY_SOURCE if present else None)
+                self.want(group, STACK_SOCKET, ANY_SOURCE if present else None)
 
     def owns(self, address: Address) -> bool:
         """Return whether the interface currently has one of its own unicast addresses."""

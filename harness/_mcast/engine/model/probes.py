@@ -14,7 +14,7 @@ from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.corosync import PlanCorosync
 from ..common.base import Emit
 from ..common.corosync_log import StartFailed
-from ..common.host_programs import KILLED, ProgramRole, ScheduledProgram
+from ..common.host_programs import FAILED, INTERRUPTS, KILLED, ProgramRole, ScheduledProgram
 from ..common.paused_program import with_pauses
 from ..common.probe_programs import programs_of
 from ..common.probe_records import HostToolRecorder, ToolRecords
@@ -24,14 +24,8 @@ from .probe_driver import ProgramClock, ProgramDriver
 from .steady import ClusterSkipper
 from .udp import Udp
 
-_FAILED = 1
 _FIRST_LISTENER_S = 1e-5
 """The earliest start of a listener. In a lab, the streams have already sent their datagrams of time 0."""
-_INTERRUPTS = 2
-"""The number of interrupts that are sent to force a probe program to exit.
-
-After the first interrupt, a program may still be notifying its peers that it is leaving.
-"""
 
 
 class Probes:
@@ -172,7 +166,7 @@ class _Part:
             self.start()
 
     def _fail(self, message: str) -> None:
-        self._record(OutputLine(text=message, error=True), ProbeExited(status=_FAILED))
+        self._record(OutputLine(text=message, error=True), ProbeExited(status=FAILED))
 
     def _record(self, *events: Event) -> None:
         """Record events at the current time."""
@@ -209,7 +203,7 @@ class _Part:
 
     def end(self) -> None:
         """Force the program to exit, even if it has pending work."""
-        for _ in range(_INTERRUPTS):
+        for _ in range(INTERRUPTS):
             self.interrupt()
 
 

@@ -11,6 +11,7 @@ from typing import Protocol
 
 from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from _mcast.net.protocols.firewall.packet import ConntrackState, Direction
+from _mcast.net.protocols.fragments import udp_payload
 from _mcast.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
@@ -25,7 +26,6 @@ from .hosts import SimulatedHost
 
 MAX_PAYLOAD = {4: 65507, 6: 65527}
 """The maximum UDP payload per IP version (RFC 768, RFC 791 section 3.1, RFC 8200 section 3)."""
-_HEADERS = {4: 28, 6: 48}
 _KNOWN_PATHS = 4096
 
 
@@ -231,7 +231,7 @@ class Sockets:
         self._let_go = network.send
         self._number = number
         self._largest = MAX_PAYLOAD[wanted.version]
-        self._full_size = host.plan.mtu - _HEADERS[wanted.version]
+        self._full_size = udp_payload(host.plan.mtu, wanted.version)
         self._paths: dict[tuple[Endpoint, int], DatagramPath] = {}
         self._recent: dict[tuple[int, int], DatagramPath] = {}
         """A cache of ``_paths`` keyed by the endpoint's ``id`` and the size. Hashing endpoints is slow."""

@@ -65,7 +65,6 @@ Corosync would otherwise grow and shrink its heap for each message, and page fau
 """
 _NUMBER_BYTES = 4
 _MAX_HOST_NAME_LENGTH = 64
-_CLONE_NEWUTS = 0x04000000
 _START_TIME_FIELD = 19
 """The index of ``starttime`` among the fields that follow the command name in /proc/PID/stat."""
 
@@ -586,5 +585,5 @@ def _private_path(path: Path) -> Path:
 
 def _set_host_name(name: str) -> None:
     """Set the host name in a new UTS namespace, so that corosync finds its node without DNS lookups."""
-    isolation.call_libc("unshare", _CLONE_NEWUTS)
+    isolation.call_libc("unshare", os.CLONE_NEWUTS)
     socket.sethostname(name[:_MAX_HOST_NAME_LENGTH])

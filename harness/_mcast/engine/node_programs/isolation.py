@@ -20,8 +20,6 @@ CLIENT_LIBRARIES = ("libcpg.so.4", "libvotequorum.so.8", "libcmap.so.4")
 _HARMLESS_DEVICES = ("null", "zero", "random", "urandom")
 _MS_BIND_RECURSIVELY = 0x5000
 _MNT_DETACH = 2
-_CLONE_NEWNS = 0x00020000
-_CLONE_NEWPID = 0x20000000
 _PR_SET_PDEATHSIG = 1
 _KILLED_BY_SIGNAL = 128
 
@@ -43,9 +41,9 @@ def join_sandbox(namespace: int) -> None:
     The process remains a child of the lab, which starts and stops it on its own schedule. It therefore uses
     a copy of the mount table, in which /proc shows the lab's PID namespace.
     """
-    call_libc("setns", namespace, _CLONE_NEWNS)
+    call_libc("setns", namespace, os.CLONE_NEWNS)
     os.close(namespace)
-    call_libc("unshare", _CLONE_NEWNS)
+    call_libc("unshare", os.CLONE_NEWNS)
     if not Path("/proc/self").exists():
         call_libc("umount2", b"/proc", _MNT_DETACH)
     end_with_parent()
@@ -103,7 +101,7 @@ def enter_process_namespace() -> None:
 
     Pacemaker and SBD find each other through /proc, and their daemons leave their parent's process group.
     """
-    call_libc("unshare", _CLONE_NEWPID)
+    call_libc("unshare", os.CLONE_NEWPID)
     _continue_in_child()
     _mount("proc", "/proc", "proc")
     _continue_in_child()  # the first process must collect the orphans

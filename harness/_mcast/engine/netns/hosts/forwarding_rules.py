@@ -103,8 +103,7 @@ class ForwardingRules:
 
     def close(self) -> None:
         """Stop watching the firewall."""
-        self._loop.unwatch(self._changes.fileno())
-        self._changes.close()
+        self._loop.unwatch_and_close(self._changes)
 
 
 def _find_strict_devices() -> frozenset[str]:

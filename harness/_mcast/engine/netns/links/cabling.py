@@ -10,9 +10,10 @@ from dataclasses import dataclass, replace
 from itertools import count
 
 from _mcast.errors import LabError
+from ..linux.interfaces import MAX_BRIDGE_PORTS
 from ..linux.messages import VethEnd
 from ..linux.sockets import INTERFACE, INTERFACE_INDEX
-from .wiring import HOST_BRIDGE_PORT, MAX_BRIDGE_PORTS, BundleSpec, End, HostSpec, LinkSpec, SwitchSpec
+from .wiring import HOST_BRIDGE_PORT, BundleSpec, End, HostSpec, LinkSpec, SwitchSpec
 
 RELAY = "(relay)"
 """The device name of the userspace relay that sits in the middle of each link that can be delayed.

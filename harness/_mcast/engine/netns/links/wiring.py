@@ -19,12 +19,6 @@ if TYPE_CHECKING:
 BRIDGE = "br0"
 """The name of the bridge in every switch."""
 
-MAX_BRIDGE_PORTS = 1023
-"""The maximum number of ports on a Linux bridge (BR_MAX_PORTS - 1).
-
-The kernel rejects the 1024th port with EXFULL.
-"""
-
 HOST_BRIDGE_PORT = "port0", 600
 """The name and interface index of a host's veth interface when the veth is a port of a bridge on
 that host.

@@ -13,9 +13,14 @@ from _mcast.net.sockets.rtnetlink import HEADER, LINK_BODY, RTM_SETLINK, parse_a
 from _mcast.net.wire.ethernet import MAC_LENGTH
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PlanHost
-from .link_states import get_link, get_links, link_attribute
 from .netlink import NLM_F_ACK, NLM_F_DUMP, NetlinkSocket, encode_request
+lazy from .link_states import get_link, get_links, link_attribute
 
+MAX_BRIDGE_PORTS = 1023
+"""The maximum number of ports on a Linux bridge (BR_MAX_PORTS - 1).
+
+The kernel rejects the 1024th port with EXFULL.
+"""
 IGMPV2_REPORT_INTERVAL_MS = 10_000
 IGMPV3_REPORT_INTERVAL_MS = 1_000
 """The kernel's default intervals between the unsolicited reports of an interface."""

@@ -21,7 +21,7 @@ from pyroute2.netlink.rtnl.ndmsg import NUD_PERMANENT, ndmsg
 from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
 from _mcast.net.sockets.groups import FAMILIES
-from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_DELLINK, RTM_NEWLINK
+from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_DELLINK, RTM_NEWLINK, RTM_NEWNEIGH
 from _mcast.net.wire.membership import Address
 from _mcast.plan.topology.static_routes import StaticRoute
 from .interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
@@ -31,7 +31,6 @@ RTM_NEWADDR = 20
 RTM_DELADDR = 21
 RTM_NEWROUTE = 24
 _RTM_DELROUTE = 25
-RTM_NEWNEIGH = 28
 
 _CHANGE = NLM_F_REQUEST | NLM_F_ACK
 _NEW = _CHANGE | NLM_F_CREATE | NLM_F_EXCL

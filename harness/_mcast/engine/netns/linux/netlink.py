@@ -18,7 +18,7 @@ from _mcast.errors import LabError
 from _mcast.net.sockets.packet import grow_buffer
 from _mcast.net.sockets.rtnetlink import HEADER
 from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
-from .namespaces import inside
+lazy from .namespaces import inside
 
 NETLINK_ROUTE = 0
 NETLINK_NETFILTER = 12

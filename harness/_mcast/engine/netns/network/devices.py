@@ -15,6 +15,7 @@ from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from _mcast.net.protocols.interface_state import STACK_SOCKET
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
@@ -54,8 +55,6 @@ from .planned_fabric import fabric_of
 from .real_devices import RealDevices
 from .storm_guards import StormGuards
 
-_STACK_SOCKET = -1
-"""A placeholder stream number for the groups that a host's network stack joins automatically."""
 _FIRST_QUERY_TIMEOUT_S = 0.1
 """The time, in seconds, to wait for a Linux bridge's first query.
 
@@ -346,7 +345,7 @@ class Devices:
                     self._fabric.renew_addresses(host.name)
                 continue
             for group in host.own_groups:
-                emulated.want(_STACK_SOCKET, group, ANY_SOURCE)
+                emulated.want(STACK_SOCKET, group, ANY_SOURCE)
         self._wait_for_addresses(self._plan.hosts)
 
     def last_due_s(self) -> float | None:

@@ -26,7 +26,7 @@ from _mcast.plan.types.model import ActionKind, Plan, PlanSwitch
 from _mcast.scenario.profiles import DataPlane, load
 lazy from _mcast.config.linux_commands import find_virtual_time_need
 from ..hosts.router import WIRE_RESPONSE_S
-from ..links.wiring import MAX_BRIDGE_PORTS
+from ..linux.interfaces import MAX_BRIDGE_PORTS
 from . import relay_limits, router_limits
 lazy from . import device_limits
 
@@ -104,7 +104,7 @@ def refusals(plan: Plan, *, virtual_time: bool = False) -> tuple[str, ...]:
         *dict.fromkeys(too_short),
         *relay_limits.refusals(plan, virtual_time=virtual_time),
         *(() if virtual_time else router_limits.refusals(plan)),
-        *_quorum_devices(plan),
+        *(device_limits.refusals(plan) if plan.tools else ()),
         *_sizes(plan),
         *_load(plan),
         *_hold_times(plan),
@@ -275,11 +275,6 @@ def _bridge_timers(owner: str, querier: QuerierConfig) -> Iterator[TimerLimit]:
         )
 
 
-def _quorum_devices(plan: Plan) -> Iterator[str]:
-    if plan.tools:
-        yield from device_limits.refusals(plan)
-
-
 def _sizes(plan: Plan) -> Iterator[str]:
     if len(plan.hosts) > MAX_HOSTS:
         yield (
@@ -360,16 +355,12 @@ def _unsupported_bridge_settings(name: str, behaviours: tuple[SnoopingConfig, ..
         for key in _FIXED_BRIDGE_SETTINGS
         if any(getattr(behaviour, key) != getattr(shipped, key) for behaviour in behaviours)
     ]
-    if any(behaviour.refused_groups for behaviour in behaviours):
-        changed.append("refused_groups")
-    if any(not behaviour.group_queries for behaviour in behaviours):
-        changed.append("group_queries")
-    if any(behaviour.storm_control for behaviour in behaviours):
-        changed.append("storm_control")
-    if any(behaviour.most_groups == 0 for behaviour in behaviours):
-        changed.append("most_groups: 0")
     queriers = [behaviour.querier for behaviour in behaviours if behaviour.querier is not None]
     for key, given in (
+        ("refused_groups", any(behaviour.refused_groups for behaviour in behaviours)),
+        ("group_queries", not all(behaviour.group_queries for behaviour in behaviours)),
+        ("storm_control", any(behaviour.storm_control for behaviour in behaviours)),
+        ("most_groups: 0", any(behaviour.most_groups == 0 for behaviour in behaviours)),
         ("start_delay", any(querier.start_delay_s for querier in queriers)),
         ("yields", not all(querier.yields for querier in queriers)),
         ("router_alert", not all(querier.router_alert for querier in queriers)),

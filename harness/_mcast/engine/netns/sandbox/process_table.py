@@ -16,6 +16,7 @@ from _mcast.engine.common.process_status import (
     GROUP_FIELD,
     PARENT_FIELD,
     list_processes,
+    read_fields,
     status_field,
 )
 from _mcast.net.sockets import system_calls as kernel
@@ -149,12 +150,9 @@ def _read_label(process: int | str) -> int:
         return 0
 
 
-def _list_relations() -> Iterator[tuple[int, int, int]]:
-    """Yield each process with its parent and its process group."""
-    for process in _list_processes():
-        with suppress(OSError):  # the process has exited
-            status = Path(f"/proc/{process}/stat").read_bytes()
-            yield process, status_field(status, PARENT_FIELD), status_field(status, GROUP_FIELD)
+def _list_relations() -> Iterator[tuple[int, ...]]:
+    """Yield each process except process 1, with its parent and its process group."""
+    return (fields for fields in read_fields(PARENT_FIELD, GROUP_FIELD) if fields[0] != 1)
 
 
 def _signal_each(find: Callable[[], set[int]], number: int) -> None:

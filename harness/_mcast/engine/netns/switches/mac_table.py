@@ -4,7 +4,14 @@ import socket
 import struct
 from collections.abc import Iterable
 
-from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_SETLINK, dump, parse_attributes
+from _mcast.net.sockets.rtnetlink import (
+    LINK_BODY,
+    RTM_GETNEIGH,
+    RTM_NEWNEIGH,
+    RTM_SETLINK,
+    dump,
+    parse_attributes,
+)
 from _mcast.plan.types.devices import PeerKind, Port
 from ..linux.namespaces import inside
 from ..linux.netlink import NLM_F_ACK, NetlinkSocket, encode_request
@@ -12,7 +19,6 @@ from ..linux.nft import attribute
 
 _NESTED_PROTINFO = 0x8000 | 12
 _IFLA_BRPORT_FLUSH = 24
-_RTM_NEWNEIGH, _RTM_GETNEIGH = 28, 30
 _NDA_LLADDR = 2
 _ENTRY = struct.Struct("=B3xi4x")
 """struct ndmsg: the address family and the interface index."""
@@ -22,7 +28,7 @@ def learned_ports(namespace: int, mac: bytes) -> set[str]:
     """Return the ports to which the bridges of a namespace send the frames for a MAC address."""
     ports = set()
     with inside(namespace):
-        for message in dump(_RTM_GETNEIGH, _ENTRY.pack(socket.AF_BRIDGE, 0), _RTM_NEWNEIGH, "MAC addresses"):
+        for message in dump(RTM_GETNEIGH, _ENTRY.pack(socket.AF_BRIDGE, 0), RTM_NEWNEIGH, "MAC addresses"):
             if parse_attributes(message[_ENTRY.size :]).get(_NDA_LLADDR) == mac:
                 ports.add(socket.if_indextoname(_ENTRY.unpack_from(message)[1]))
     return ports

@@ -6,7 +6,7 @@ and exec/totemudpu.c. Kronosnet always starts, because its sockets are optional.
 
 from _mcast.analysis.observations.phrases import describe_address_problem
 from _mcast.engine.common.corosync_log import StartFailed
-from _mcast.engine.common.host_programs import KILLED
+from _mcast.engine.common.host_programs import FAILED, KILLED
 from _mcast.net.protocols.probes.program import ProbeExited
 from _mcast.net.protocols.totem.node import State
 from _mcast.net.protocols.totem.program import DOWNCHECK_S, FATAL_ERROR, ClusterProgram
@@ -16,7 +16,6 @@ from .cluster_addresses import AddressWatch
 _BIND_RETRIES = 10
 _BIND_INTERVAL_S = 0.1
 """The wait before the first retry of a failed bind. Each further wait is longer by the same amount."""
-_FAILED = 1
 
 
 class BuiltinNode(BuiltinProbe):
@@ -38,7 +37,7 @@ class BuiltinNode(BuiltinProbe):
         elif problem in {"in-use", "tentative"}:
             self._failed_binds += 1
             if self._failed_binds > _BIND_RETRIES:
-                self._exit(_FAILED, message)
+                self._exit(FAILED, message)
             else:
                 self._wait(self._failed_binds * _BIND_INTERVAL_S)
         elif sockets.group is None:  # udpu

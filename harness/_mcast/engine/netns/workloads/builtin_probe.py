@@ -4,7 +4,7 @@ If the sockets cannot be opened, the program prints the reason and exits with st
 tool. This is recorded as a result and is not a lab failure.
 """
 
-from _mcast.engine.common.host_programs import KILLED, ScheduledProgram
+from _mcast.engine.common.host_programs import FAILED, INTERRUPTS, KILLED, ScheduledProgram
 from _mcast.engine.common.paused_program import with_pauses
 from _mcast.engine.common.probe_records import HostToolRecorder
 from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
@@ -18,8 +18,6 @@ from ..linux.sockets import overflows
 from ..network.devices import Devices
 from ..recording.clock import Clock
 
-_FAILED = 1
-_INTERRUPTS = 2
 _OVERFLOW_CHECK_PERIOD = 10
 """The number of checks for dropped datagrams between two reads of the namespace's UDP buffer overflow
 counter.
@@ -110,7 +108,7 @@ class BuiltinProbe:
 
         After a single interrupt, the program may still be notifying its peers.
         """
-        for _ in range(_INTERRUPTS):
+        for _ in range(INTERRUPTS):
             self.interrupt()
 
     def newly_dropped(self) -> int:
@@ -143,4 +141,4 @@ class BuiltinProbe:
     def _fail(self, error: OSError, message: str) -> None:
         at_s, self._has_failed = self._clock.now(), True
         self._account(OutputLine(text=f"{message}: {error.strerror}", error=True), at_s)
-        self._account(ProbeExited(status=_FAILED), at_s)
+        self._account(ProbeExited(status=FAILED), at_s)

@@ -7,7 +7,7 @@ from functools import partial
 from ipaddress import ip_address
 
 from _mcast.analysis.observations.host_checks import NeighbourFault
-from _mcast.net.sockets.rtnetlink import dump, parse_attributes
+from _mcast.net.sockets.rtnetlink import RTM_GETNEIGH, RTM_NEWNEIGH, dump, parse_attributes
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Plan
 from ..linux.interfaces import all_addresses
@@ -15,7 +15,6 @@ from ..linux.namespaces import inside
 from ..switches.mac_table import learned_ports
 from .paths import Path
 
-_RTM_NEWNEIGH, _RTM_GETNEIGH = 28, 30
 _NEIGHBOUR_BODY = struct.Struct("=B7xH2x")
 """struct ndmsg: the address family and the state."""
 _NDA_DST, _NDA_LLADDR = 1, 2
@@ -60,7 +59,7 @@ def find_neighbour_faults(
 
 def _read_entries() -> Iterator[tuple[Address, bytes]]:
     """Yield each neighbour of the current namespace with its MAC address, which is empty if unresolved."""
-    for message in dump(_RTM_GETNEIGH, bytes(_NEIGHBOUR_BODY.size), _RTM_NEWNEIGH, "neighbours"):
+    for message in dump(RTM_GETNEIGH, bytes(_NEIGHBOUR_BODY.size), RTM_NEWNEIGH, "neighbours"):
         family, state = _NEIGHBOUR_BODY.unpack_from(message)
         if family not in (socket.AF_INET, socket.AF_INET6) or state & _NUD_NOARP:
             continue

@@ -113,7 +113,8 @@ class ToolProcess:
     ) -> None:
         self._loop = loop
         self._on_end = on_end
-        self._status: int | None = None
+        self.status: int | None = None
+        """The exit status, or None while the process is running."""
         reader, writer = _terminal() if terminal else os.pipe()
         error_reader, error_writer = os.pipe()
         try:
@@ -135,14 +136,9 @@ class ToolProcess:
         self._pidfd = pidfd_open(self.pid)
         loop.watch(self._pidfd, self._ended)
 
-    @property
-    def status(self) -> int | None:
-        """The exit status, or None while the process is running."""
-        return self._status
-
     def send(self, line: str) -> None:
         """Write a line to standard input, unless the process has exited."""
-        if self._status is None and self._process.stdin is not None:
+        if self.status is None and self._process.stdin is not None:
             with suppress(BrokenPipeError):
                 self._process.stdin.write(f"{line}\n".encode())
 
@@ -156,7 +152,7 @@ class ToolProcess:
 
     def signal_group(self, number: signal.Signals) -> None:
         """Send a signal to the process and its descendants, including those that have left its group."""
-        if self._status is None:
+        if self.status is None:
             os.killpg(self.pid, number)
             for process in _descendants(self.pid):
                 with suppress(ProcessLookupError):
@@ -164,12 +160,12 @@ class ToolProcess:
 
     def close(self) -> None:
         """Kill the process and collect its exit status. Safe to call more than once."""
-        if self._status is None:
+        if self.status is None:
             self.kill()
             self._collect()
 
     def _signal(self, number: signal.Signals) -> None:
-        if self._status is None:
+        if self.status is None:
             pidfd_send_signal(self._pidfd, number)
 
     def _ended(self) -> None:
@@ -179,14 +175,14 @@ class ToolProcess:
         self._on_end(self._collect())
 
     def _collect(self) -> int:
-        self._status = self._process.wait()
+        self.status = self._process.wait()
         if self._process.stdin is not None:
             self._process.stdin.close()
         for output in self._outputs:
             output.close()
         self._loop.unwatch(self._pidfd)
         os.close(self._pidfd)
-        return self._status
+        return self.status
 
 
 def _descendants(ancestor: int) -> list[int]:

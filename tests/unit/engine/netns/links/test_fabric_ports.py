@@ -5,7 +5,8 @@ from ipaddress import IPv4Address
 import pytest
 
 from _mcast.engine.netns.links.fabric import Fabric
-from _mcast.engine.netns.links.wiring import MAX_BRIDGE_PORTS, HostSpec, LinkSpec, SwitchSpec
+from _mcast.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
+from _mcast.engine.netns.linux.interfaces import MAX_BRIDGE_PORTS
 from _mcast.errors import LabError
 
 SWITCHES = [SwitchSpec(name=name, mac="02:00:00:01:00:01") for name in ("sw1", "sw2")]
