@@ -7,6 +7,7 @@ are independent, so a switch that snoops both runs two state machines.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from enum import Enum
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address
@@ -31,6 +32,8 @@ Caching helps because every device on a frame's path parses the frame, and hosts
 repeatedly.
 """
 _READ_CACHE_SIZE = 1 << 10
+_read_igmp = lru_cache(maxsize=_PARSE_CACHE_SIZE)(igmp.parse_igmp_frame)
+_read_mld = lru_cache(maxsize=_PARSE_CACHE_SIZE)(mld.parse_mld_frame)
 
 
 class Dialect(Enum):
@@ -136,6 +139,13 @@ class Dialect(Enum):
         """
         return _read_igmp(frame) if self is Dialect.IGMP else _read_mld(frame)
 
+    def parse_valid(self, frame: bytes) -> ControlFrame | None:
+        """Like ``parse``, but return None for a malformed frame too."""
+        try:
+            return _read_igmp(frame) if self is Dialect.IGMP else _read_mld(frame)
+        except Malformed:
+            return None
+
     def frame(
         self,
         message: Message,
@@ -153,33 +163,22 @@ class Dialect(Enum):
 
         Raises ValueError if an address does not belong to the protocol's address family.
         """
-        match self, source, destination:
-            case Dialect.IGMP, IPv4Address(), IPv4Address() | None:
-                return igmp.igmp_frame(
-                    message,
-                    source_mac=source_mac,
-                    source=source,
-                    destination=destination,
-                    destination_mac=destination_mac,
-                    hops=hops,
-                    router_alert=router_alert,
-                )
-            case Dialect.MLD, IPv6Address(), IPv6Address() | None:
-                return mld.mld_frame(
-                    message,
-                    source_mac=source_mac,
-                    source=source,
-                    destination=destination,
-                    destination_mac=destination_mac,
-                    hops=hops,
-                    router_alert=router_alert,
-                )
-            case _:
-                msg = (
-                    f"cannot build an {self.name} frame from {source} to "
-                    f"{destination or 'the default destination'}: wrong address family"
-                )
-                raise ValueError(msg)
+        family, build = _FRAME_BUILDERS[self]
+        if not isinstance(source, family) or not isinstance(destination or source, family):
+            msg = (
+                f"cannot build an {self.name} frame from {source} to "
+                f"{destination or 'the default destination'}: wrong address family"
+            )
+            raise ValueError(msg)
+        return build(
+            message,
+            source_mac=source_mac,
+            source=source,
+            destination=destination,
+            destination_mac=destination_mac,
+            hops=hops,
+            router_alert=router_alert,
+        )
 
     def representable_response_s(self, seconds: float, version: int) -> float:
         """Round a max response time to the value that hosts would decode from a query of the
@@ -190,6 +189,10 @@ class Dialect(Enum):
         return mld.representable_response_s(seconds, version)
 
 
+_FRAME_BUILDERS: dict[Dialect, tuple[type[Address], Callable[..., bytes]]] = {
+    Dialect.IGMP: (IPv4Address, igmp.igmp_frame),
+    Dialect.MLD: (IPv6Address, mld.mld_frame),
+}
 _BY_ETHERTYPE = {
     ethernet.ETHERTYPE_IPV4.to_bytes(2, "big"): Dialect.IGMP,
     ethernet.ETHERTYPE_IPV6.to_bytes(2, "big"): Dialect.MLD,
@@ -202,10 +205,7 @@ def read(frame: bytes) -> tuple[Dialect, ControlFrame] | None:
     dialect = Dialect.of_frame(frame)
     if dialect is None:
         return None
-    try:
-        found = dialect.parse(frame)
-    except Malformed:
-        return None
+    found = dialect.parse_valid(frame)
     return None if found is None else (dialect, found)
 
 
@@ -275,13 +275,3 @@ def source_specific(group: Address) -> bool:
     if group.version == 4:
         return number >> 24 == _SOURCE_SPECIFIC_V4
     return number >> 116 == _SOURCE_SPECIFIC_V6 and number >> 96 & 0xFFFF == 0
-
-
-@lru_cache(maxsize=_PARSE_CACHE_SIZE)
-def _read_igmp(frame: bytes) -> ControlFrame | None:
-    return igmp.parse_igmp_frame(frame)
-
-
-@lru_cache(maxsize=_PARSE_CACHE_SIZE)
-def _read_mld(frame: bytes) -> ControlFrame | None:
-    return mld.parse_mld_frame(frame)

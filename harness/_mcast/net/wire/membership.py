@@ -34,6 +34,9 @@ class RecordType(IntEnum):
     BLOCK = 6
 
 
+EXCLUDE_RECORDS = (RecordType.IS_EX, RecordType.TO_EX)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Query:
     """A membership query. It is a general query if ``group`` is None.
@@ -98,6 +101,23 @@ def addresses(message: Message) -> Iterator[Address]:
             for record in message.records:
                 yield record.group
                 yield from record.sources
+        case _:
+            assert_never(message)
+
+
+def default_destination(message: Message, groups: tuple[Address, Address, Address]) -> Address:
+    """Return the destination that the RFCs specify for a message.
+
+    ``groups`` contains the protocol's groups for general queries, for leaves and for reports with records.
+    """
+    all_hosts, all_routers, record_routers = groups
+    match message:
+        case Query() | Report():
+            return all_hosts if message.group is None else message.group
+        case Leave():
+            return all_routers
+        case RecordReport():
+            return record_routers
         case _:
             assert_never(message)
 

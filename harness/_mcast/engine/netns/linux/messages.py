@@ -21,17 +21,16 @@ from pyroute2.netlink.rtnl.ndmsg import NUD_PERMANENT, ndmsg
 from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
 from _mcast.net.sockets.groups import FAMILIES
+from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_DELLINK, RTM_NEWLINK, RTM_NEWNEIGH
 from _mcast.net.wire.membership import Address
 from _mcast.plan.topology.static_routes import StaticRoute
 from .interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
-from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST
+from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST, encode_request
 
-RTM_NEWLINK = 16
 RTM_NEWADDR = 20
 RTM_DELADDR = 21
 RTM_NEWROUTE = 24
 _RTM_DELROUTE = 25
-RTM_NEWNEIGH = 28
 
 _CHANGE = NLM_F_REQUEST | NLM_F_ACK
 _NEW = _CHANGE | NLM_F_CREATE | NLM_F_EXCL
@@ -40,7 +39,6 @@ QUEUE_LENGTH = 1000
 
 A veth interface never queues frames, regardless of this setting.
 """
-_RTM_DELLINK = 17
 _IFF_NOARP, _IFF_PROMISC, _IFF_ALLMULTI, _IFF_MULTICAST, _IFF_DYNAMIC = 0x80, 0x100, 0x200, 0x1000, 0x8000
 _USER_FLAGS = _IFF_NOARP | _IFF_PROMISC | _IFF_ALLMULTI | _IFF_MULTICAST | _IFF_DYNAMIC
 _IFF_UP = 1
@@ -189,16 +187,6 @@ def encode(message: nlmsg, kind: int, flags: int) -> bytes:
     return bytes(message.data)
 
 
-def encode_new(message: nlmsg, kind: int) -> bytes:
-    """Encode a netlink request that creates an object. The request fails if the object already exists."""
-    return encode(message, kind, _NEW)
-
-
-def encode_change(message: nlmsg, kind: int) -> bytes:
-    """Encode a request that changes or removes an existing object."""
-    return encode(message, kind, _CHANGE)
-
-
 def _link(index: int, attrs: Attributes, flags: int = _CHANGE, *, up: bool | None = None) -> bytes:
     message = ifinfmsg()
     message["index"] = index
@@ -315,9 +303,7 @@ def set_link(
 
 def delete_link(index: int) -> bytes:
     """Return the message that deletes a link."""
-    message = ifinfmsg()
-    message["index"] = index
-    return encode(message, _RTM_DELLINK, _CHANGE)
+    return encode_request(RTM_DELLINK, NLM_F_ACK, LINK_BODY.pack(0, 0, index, 0, 0))
 
 
 def move_link(index: int, namespace: int) -> bytes:
@@ -476,7 +462,7 @@ def _route(
         attributes.append(("RTA_PRIORITY", metric))
     message["attrs"] = attributes
     if gone:
-        return encode_change(message, _RTM_DELROUTE)
+        return encode(message, _RTM_DELROUTE, _CHANGE)
     return encode(message, RTM_NEWROUTE, _CHANGE | NLM_F_CREATE | NLM_F_REPLACE)
 
 
@@ -533,19 +519,24 @@ def host_settings(index: int, settings: HostSettings) -> bytearray:
     )
 
 
+def encode_address(
+    index: int, family: int, prefix_length: int, attrs: Attributes, *, flags: int = 0, gone: bool
+) -> bytes:
+    """Encode the request that adds an address to an interface or removes the address."""
+    message = ifaddrmsg()
+    message.update(family=family, prefixlen=prefix_length, flags=flags, index=index, attrs=attrs)
+    return encode(message, RTM_DELADDR, _CHANGE) if gone else encode(message, RTM_NEWADDR, _NEW)
+
+
 @cache
 def _address_template(index: int, prefix_length: int, *, gone: bool) -> Template:
     local, here, broadcast = (_sentinel(place, 4) for place in range(3))
-    message = ifaddrmsg()
-    message["family"] = socket.AF_INET
-    message["prefixlen"] = prefix_length
-    message["index"] = index
-    message["attrs"] = [
+    attrs: Attributes = [
         ("IFA_ADDRESS", str(IPv4Address(here))),
         ("IFA_LOCAL", str(IPv4Address(local))),
         ("IFA_BROADCAST", str(IPv4Address(broadcast))),
     ]
-    image = encode_change(message, RTM_DELADDR) if gone else encode_new(message, RTM_NEWADDR)
+    image = encode_address(index, socket.AF_INET, prefix_length, attrs, gone=gone)
     return Template(image, {"local": local, "here": here, "broadcast": broadcast})
 
 

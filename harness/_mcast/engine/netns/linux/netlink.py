@@ -11,12 +11,14 @@ import os
 import socket
 import struct
 from collections.abc import Iterable, Iterator, Sequence
-from types import TracebackType
+from contextlib import nullcontext
 from typing import Self
 
 from _mcast.errors import LabError
 from _mcast.net.sockets.packet import grow_buffer
+from _mcast.net.sockets.rtnetlink import HEADER
 from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
+lazy from .namespaces import inside
 
 NETLINK_ROUTE = 0
 NETLINK_NETFILTER = 12
@@ -30,10 +32,6 @@ NLM_F_EXCL = 0x200
 NLM_F_CREATE = 0x400
 NLM_F_APPEND = 0x800
 
-HEADER = struct.Struct("=IHHII")
-"""The layout of the netlink message header (``struct nlmsghdr``): total length, type, flags, sequence number
-and port ID.
-"""
 
 MAX_BATCH_MESSAGES = 64
 """The maximum number of netlink requests that are sent in one batch.
@@ -119,13 +117,14 @@ def split(data: bytes) -> Iterator[tuple[int, int, int, bytes]]:
 
 
 class NetlinkSocket:
-    """A socket of one netlink family, opened in the calling thread's current namespace.
+    """A socket of one netlink family, opened in ``namespace`` or else in the calling thread's namespace.
 
     Without a ``port`` ID, the kernel chooses a random one if the process already has such a socket.
     """
 
-    def __init__(self, family: int = NETLINK_ROUTE, *, port: int = 0) -> None:
-        self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, family)
+    def __init__(self, family: int = NETLINK_ROUTE, *, namespace: int | None = None, port: int = 0) -> None:
+        with nullcontext() if namespace is None else inside(namespace):
+            self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, family)
         self._socket.setsockopt(_SOL_NETLINK, _NETLINK_CAP_ACK, 1)
         self._socket.setsockopt(_SOL_NETLINK, _NETLINK_EXT_ACK, 1)
         if port:
@@ -135,9 +134,7 @@ class NetlinkSocket:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, value: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *exception: object) -> None:
         self.close()
 
     def fileno(self) -> int:
