@@ -31,6 +31,8 @@ from .variations import Variations, failed_expectations
 
 _RETURNS = frozenset({ActionKind.LINK_UP, ActionKind.RESTART_NODE})
 _POSITIONS = frozenset(range(MAX_MEMBER_LINKS))
+_MAX_COMBINED_MEMBERS = 6
+"""Above this number of silent members, the cases cover the phases of each bond, and of any three members."""
 _LATE_LACP = BondCase(early_members=frozenset())
 _LACP_CONDITIONS = {
     BondCase(early_members=_POSITIONS): "LACP reacts sooner",
@@ -110,8 +112,10 @@ def _lacp_cases(variations: Variations) -> Iterator[BondCase]:
     names = sorted({item.cable.name for item in impairments if item.cable and item.effective_loss == 1})
     if len(names) < 2:
         return
-    for name, others in product(names, (frozenset[int](), _POSITIONS)):  # they can be in different bonds
-        yield BondCase(early_members=others, opposite_member=name)
+    max_opposite = len(names) // 2 if len(names) <= _MAX_COMBINED_MEMBERS else 1
+    for count, others in product(range(1, max_opposite + 1), (frozenset[int](), _POSITIONS)):
+        for opposite in combinations(names, count):  # they can be in different bonds
+            yield BondCase(early_members=others, opposite_members=frozenset(opposite))
     late = _plan_case(variations, _LATE_LACP)
     alone = {position: BondCase(early_members=frozenset({position})) for position in _POSITIONS}
     silent = [position for position, case in alone.items() if _plan_case(variations, case) != late]

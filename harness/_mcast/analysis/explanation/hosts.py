@@ -28,7 +28,6 @@ from .firewalls import (
     trace_linux_state,
 )
 from .model import Hop, HopKind
-from .neighbours import with_unresolved
 from .reasons import Evidence, possible_cause, root_cause, root_causes, sentences
 from .receiver_groups import lacks_route
 from .subject import HEADER_BYTES, UNSPECIFIED, TracedDatagram
@@ -72,7 +71,7 @@ def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = 
     if not was_sent and (why := _describe_unsent(case, number)):
         return _stopped_hop(case, hop, why)
     why = "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
-    return _stopped_hop(case, hop, why) if stream.is_host_local else with_unresolved(wire or case, hop)
+    return _stopped_hop(case, hop, why) if stream.is_host_local else hop
 
 
 def _describe_unsent(case: TracedDatagram, number: int) -> str:

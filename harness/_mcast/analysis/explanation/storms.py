@@ -14,7 +14,7 @@ from .model import Hop
 from .path import path_between
 from .reasons import Evidence, root_cause, root_causes
 from .subject import TracedDatagram
-lazy from .tools.stalls import is_stalled
+from .tools.messages import is_stalled
 
 _RETRANSMISSION_S = 0.01
 """The mean interval between the retransmissions of a stalled ring. They come in bursts."""

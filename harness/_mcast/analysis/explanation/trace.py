@@ -33,6 +33,7 @@ from .lab_hosts.bridges import joining_hosts
 from .lab_hosts.findings import HOST_KINDS, with_unplanned_state
 from .lab_hosts.passages import Passage, passages
 from .model import Explanation, Hop, HopKind
+from .neighbours import with_unresolved
 from .network_state import DirectedLink, NetworkState, format_end
 from .path import own_links
 from .port_faults import (
@@ -322,7 +323,7 @@ def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
 
 def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Hop, ...]:
     between = between_cluster_interfaces(case)
-    hops = [sender_hop(case, number, between)]
+    hops = [with_unresolved(between, sender_hop(case, number, between))]
     hops += hops_between(between)
     reached = _reaches(tuple(hops))
     unwanted = explain_not_wanted(case)

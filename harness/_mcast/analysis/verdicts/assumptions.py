@@ -49,12 +49,12 @@ from .model import Status, Verdict
 from .paths import networks_until
 from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
-from .reassembly import bridge_memory_assumptions, reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
 lazy from .bulk_flows import idle_flow_assumptions
 lazy from .defaults.pim_hellos import with_pim_evidence
 lazy from .filters.later_fragments import evaluated_flows, fragment_assumptions
 lazy from .races.cluster_races import ClusterRaces
+lazy from .reassembly import bridge_memory_assumptions, reassembly_assumptions, tool_reassembly_assumptions
 
 _TOKEN_RETRANSMITS = 4.2
 """The number by which corosync divides its token timeout to obtain the token retransmission interval."""

@@ -160,7 +160,7 @@ class AggregateMember:
         """Whether a fault begins just before an LACPDU is due. Each member has its own phase."""
         position, case = self.aggregate.written.interfaces.index(self.cable), self.aggregate.case
         is_listed = position % MAX_MEMBER_LINKS in (case.early_members or ())
-        return is_listed != (case.opposite_member in self.names)
+        return is_listed == case.opposite_members.isdisjoint(self.names)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -51,8 +51,8 @@ class BondCase:
 
     If the value is None, a silent member is removed after the nominal timeout.
     """
-    opposite_member: str = ""
-    """The name of a member that reacts late if its position is early, and early otherwise."""
+    opposite_members: frozenset[str] = frozenset()
+    """The names of the members that react late if their position is early, and early otherwise."""
     late_sides: tuple[int, ...] = ()
     """The ends (0 for the host, 1 for the switch) at which the ``early_members`` rejoin latest."""
     has_late_monitor: bool = False

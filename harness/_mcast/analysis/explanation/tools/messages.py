@@ -10,6 +10,7 @@ from _mcast.analysis.observations.phrases import describe_address_problem, forma
 from _mcast.analysis.observations.schedule import first_due
 from _mcast.plan.types.model import PlanStream
 from _mcast.plan.types.outages import find_interface_faults
+from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.probe_replies import unicast_stream_number
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..model import Explanation
@@ -108,3 +109,11 @@ def _address_problems(
                 fault = describe_interface_fault(history, host.name, action.at_s)
                 if fault and (host.owner in nodes or host.name in nodes):
                     yield action.at_s, f"{host.owner} {fault}"
+
+
+def is_stalled(case: TracedDatagram, cluster: PlanTool) -> bool:
+    """Return whether the receiver has lost more of the next messages than can be waiting for the token."""
+    flow = case.network.history.flow(case.stream.number, case.sender)
+    start = first_due(case.stream, case.at_s)
+    end = first_due(case.stream, case.at_s + cluster.period_s + cluster.uneven_s)
+    return end <= flow.count and not any(flow.heard.get(case.receiver, b"")[start:end])

@@ -7,11 +7,9 @@ messages in order, so a packet that never arrives holds up all later messages.
 from collections.abc import Iterator
 from dataclasses import replace
 
-from _mcast.analysis.observations.schedule import first_due
 from _mcast.config.cluster import Transport
 from _mcast.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
 from _mcast.plan.types.model import Cast
-from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.cluster_pace import totem_mtu
 from _mcast.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
 from ..hosts import receiver_hop, tool_sender_hop
@@ -19,7 +17,7 @@ from ..knet import KnetTracer, LinkTrace
 from ..reasons import sentences
 from ..routed_path import networks
 from ..subject import TracedDatagram
-from .messages import between_cluster_interfaces
+from .messages import between_cluster_interfaces, is_stalled
 
 
 def trace_stall(case: TracedDatagram, cluster: PlanCorosync) -> LinkTrace | None:
@@ -40,14 +38,6 @@ def trace_stall(case: TracedDatagram, cluster: PlanCorosync) -> LinkTrace | None
         )
         return replace(trace, cause=sentences(case.network, trace.cause, effect))
     return None
-
-
-def is_stalled(case: TracedDatagram, cluster: PlanTool) -> bool:
-    """Return whether the receiver has lost more of the next messages than can be waiting for the token."""
-    flow = case.network.history.flow(case.stream.number, case.sender)
-    start = first_due(case.stream, case.at_s)
-    end = first_due(case.stream, case.at_s + cluster.period_s + cluster.uneven_s)
-    return end <= flow.count and not any(flow.heard.get(case.receiver, b"")[start:end])
 
 
 def _large_packets(settings: PlanCorosync) -> Iterator[tuple[int, str]]:
