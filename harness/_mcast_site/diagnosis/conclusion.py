@@ -13,6 +13,7 @@ from ..facts.names import join_names
 from ..facts.observation import Fact
 from ..facts.patterns import LossShape, ProbeFigures
 from ..facts.probes import NothingHeard, PeerSilent
+from ..model.algorithms import group_by
 from .cause_types import Cause
 from .diagnose import diagnose, first_finding
 from .fact_index import FactIndex, ProbePair
@@ -35,9 +36,7 @@ def conclusion(
         return ()
     case = FactIndex(facts)
     causes = diagnose(case)
-    alike: dict[tuple[str, bool, str], list[ProbePair]] = {}
-    for pair in case.pairs:
-        alike.setdefault((pair.shape.name, pair.unicast_good, _loss_timing(pair)), []).append(pair)
+    alike = group_by(case.pairs, lambda pair: (pair.shape.name, pair.unicast_good, _loss_timing(pair)))
     lines = [_loss_line(pairs, causes) for pairs in alike.values() if not pairs[0].is_loss_free]
     lines += [_no_response_line(fact, causes) for fact in silent]
     return (*lines, _no_loss_line(case.loss_free_pairs, causes)) if case.loss_free_pairs else tuple(lines)

@@ -21,6 +21,7 @@ from ..facts.observation import Fact
 from ..facts.probes import Pinged
 from ..facts.snooping import NoQuerier, RouterPorts, Snooping
 from ..facts.traffic import UnicastCaptured
+from ..model.algorithms import group_by
 from .cause_types import FaultSite
 from .fact_index import FactIndex
 from .findings import RuleFinding
@@ -303,9 +304,8 @@ def _large_messages_arrive(case: FactIndex, finding: RuleFinding) -> Objection |
 
     Only findings from corosync's messages are refuted, and only if each node that logged them was captured.
     """
-    by_socket: dict[tuple[str, int, str], list[UnicastCaptured]] = {}
-    for flow in case.all(UnicastCaptured):
-        by_socket.setdefault((flow.source, flow.source_port, flow.destination), []).append(flow)
+    captured = case.all(UnicastCaptured)
+    by_socket = group_by(captured, lambda flow: (flow.source, flow.source_port, flow.destination))
     arrived: list[UnicastCaptured] = []
     for flows in by_socket.values():
         largest = max(flow.largest for flow in flows)

@@ -24,6 +24,7 @@ from _mcast.net.protocols.firewall.rules import (
     UnmodelledEffect,
     UnsupportedRuleError,
 )
+from .algorithms import reachable
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""
@@ -264,11 +265,7 @@ def reaching_hooks(rule: RuleLine, listing: Sequence[RuleLine]) -> set[str]:
     for other in listing:
         for target in other.targets:
             callers.setdefault(target, set()).add(other.place)
-    reached, pending = set(), {rule.place}
-    while pending:
-        place = pending.pop()
-        reached.add(place)
-        pending |= callers.get(place, set()) - reached
+    reached = reachable([rule.place], lambda place: callers.get(place, ()))
     return {other.hook for other in listing if other.hook and other.place in reached}
 
 

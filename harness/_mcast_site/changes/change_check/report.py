@@ -8,6 +8,7 @@ from functools import cached_property
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ExitCode
 from _mcast.verdict import Claim, Context, Decision, can_hide_failure, decide
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.vlan_ranges import format_vlans
 from ..needs.catalogue import QUORUM
 from ..needs.delivery import Health
@@ -230,10 +231,7 @@ class ChangeReport:
 
     @cached_property
     def _comparisons_by_vlans(self) -> list[list[NetworkComparison]]:
-        by_vlans: dict[tuple[int, ...], list[NetworkComparison]] = {}
-        for comparison in self.result.comparisons:
-            by_vlans.setdefault(comparison.network.vlans, []).append(comparison)
-        return list(by_vlans.values())
+        return list(group_by(self.result.comparisons, lambda comparison: comparison.network.vlans).values())
 
     @cached_property
     def _predicted_sections(self) -> tuple[ReportSection, ...]:

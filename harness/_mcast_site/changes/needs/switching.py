@@ -31,6 +31,7 @@ from _mcast_site.ingest.site_network.wiring import (
     lag_bundling,
     tagged_addresses,
 )
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import STANDARD_MTU, AclEntry, Port
 from _mcast_site.model.port_index import carried_vlans, routed_segment, switched_vlan, untagged_vlan
 from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree
@@ -279,10 +280,8 @@ class Switching:
 
     def enabled_ports(self, ends: Iterable[tuple[str, str]]) -> list[ActivePort]:
         """Return the ports and LAGs that some physical ports form if a device is connected to them."""
-        members: dict[PortKey, list[tuple[str, str]]] = {}
-        for switch, port in ends:
-            if not self.why_dark(switch, port):
-                members.setdefault(self.key_of(switch, port), []).append((switch, port))
+        enabled = (end for end in ends if not self.why_dark(*end))
+        members = group_by(enabled, lambda end: self.key_of(*end))
         return [self._configured_port(group, faces_host=False) for group in members.values()]
 
     def _configured_port(self, ends: Sequence[tuple[str, str]], *, faces_host: bool) -> ActivePort:

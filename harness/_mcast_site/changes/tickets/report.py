@@ -6,6 +6,7 @@ from functools import cached_property
 from typing import Any
 
 from _mcast_site.ingest.tickets.status import TicketLine, TicketLineStatus
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.vlan_ranges import format_ranges
 from ..change_check.blame import Culprit
 from ..change_check.listings import describe_change
@@ -42,9 +43,7 @@ class TicketReport(ChangeReport):
     @property
     def notes(self) -> list[str]:
         """The notes on the comparison, followed by the status of the lines in each file."""
-        files: dict[str, list[TicketLine]] = {}
-        for line in self.ticket_lines:
-            files.setdefault(line.file, []).append(line)
+        files = group_by(self.ticket_lines, lambda line: line.file)
         notes = super().notes
         for lines in files.values():
             notes += _describe_lines(lines)

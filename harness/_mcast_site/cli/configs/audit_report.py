@@ -11,6 +11,7 @@ from _mcast.reporting.text.assumptions import block, counted
 from _mcast.reporting.text.colour import Painter
 from _mcast.scenario.source.duration import text as seconds
 from _mcast.terminal import fit_terminal, wrap
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.search.audit.impact import describe
 from _mcast_site.search.audit.model import AuditResult, AuditStatus, FailureTrial, Finding
 lazy from _mcast.reporting.html.templating import render_template
@@ -81,10 +82,7 @@ class Report:
     @property
     def unverified(self) -> dict[str, list[FailureTrial]]:
         """The unverified trials, keyed by the reason."""
-        found: dict[str, list[FailureTrial]] = {}
-        for trial in self.result.unverified:
-            found.setdefault(trial.doubt, []).append(trial)
-        return found
+        return group_by(self.result.unverified, lambda trial: trial.doubt)
 
 
 def format_text(report: Report, *, colour: bool = False, all_assumptions: bool = False) -> str:

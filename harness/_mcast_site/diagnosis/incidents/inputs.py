@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
@@ -10,6 +11,7 @@ from _mcast_site.facts.hosts import Interface
 from _mcast_site.facts.log_context import LogContext
 from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.observation import Fact
+from _mcast_site.model.algorithms import group_by, reachable
 from ..traffic import Traffic
 from .alarms import select_alarming
 from .current_state import is_whole_now, without_past_incidents
@@ -58,25 +60,18 @@ def cluster_interfaces(
 
     If ``links`` is not empty, only these corosync links are considered.
     """
-    by_host: dict[str, list[Interface]] = {}
-    for fact in facts:
-        if isinstance(fact, Interface):
-            by_host.setdefault(fact.where, []).append(fact)
-    for host, interfaces in by_host.items():
+    listed = (fact for fact in facts if isinstance(fact, Interface))
+    for host, interfaces in group_by(listed, lambda interface: interface.where).items():
         node = traffic.node(host)
         numbers = [link for link, _ in node.addresses] if node else []
-        waiting = [traffic.interface(host, link) for link in numbers if not links or link in links]
-        if not waiting or not all(waiting):
+        tops = [traffic.interface(host, link) for link in numbers if not links or link in links]
+        if not tops or not all(tops):
             continue
-        lower: dict[str, list[str]] = {}
+        lower: dict[str, list[str]] = defaultdict(list)
         for interface in interfaces:
-            lower.setdefault(interface.master, []).append(interface.name)
-            lower.setdefault(interface.name, []).extend(filter(None, [interface.parent]))
-        used = set()
-        while waiting:
-            if (name := waiting.pop()) not in used:
-                used.add(name)
-                waiting += lower.get(name, ())
+            lower[interface.master].append(interface.name)
+            lower[interface.name].extend(filter(None, [interface.parent]))
+        used = reachable(tops, lower.__getitem__)
         # The ports of an Open vSwitch bridge are not linked to the bridge's own interface.
         if not any(interface.kind == "openvswitch" and interface.name in used for interface in interfaces):
             yield traffic.name_of(host), frozenset(used)

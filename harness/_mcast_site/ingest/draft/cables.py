@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.cabling import Cabling, SwitchLinkEnd
 from _mcast_site.model.names import find_port
 from _mcast_site.model.port_index import PortIndex, member_vlans, untagged_vlan
@@ -53,10 +54,7 @@ class SwitchCables:
             is_replaced = not all(cable.ports) and frozenset(cable.between) in self._connected
             if cabling.devices.keys() >= set(cable.between) and not is_replaced:
                 self._add(cable)
-        pairs: dict[frozenset[str], list[SwitchLinkEnd]] = {}
-        for end in ends:
-            pairs.setdefault(frozenset((end.switch, end.other)), []).append(end)
-        for found in pairs.values():
+        for found in group_by(ends, lambda end: frozenset((end.switch, end.other))).values():
             self._pair(found)
 
     def links(self) -> list[DraftLink]:
@@ -65,9 +63,7 @@ class SwitchCables:
         Switches without any known link are connected in series as a guess. A link refers to a LAG instead of
         the LAG's member ports if the LAG leads to only one remote port or LAG.
         """
-        bundles: dict[frozenset[_End], list[DraftLink]] = {}
-        for cable in self.cables:
-            bundles.setdefault(frozenset(self._groups(cable)), []).append(cable)
+        bundles = group_by(self.cables, lambda cable: frozenset(self._groups(cable)))
         uses = Counter(end for ends in bundles for end in ends if end[1])
         found: list[DraftLink] = []
         seen: set[_End] = set()

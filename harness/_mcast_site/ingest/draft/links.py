@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.cabling import Cabling, SwitchLinkEnd
 from _mcast_site.model.devices import Device
 from _mcast_site.model.port_vlans import carries
@@ -15,9 +16,7 @@ def outline_links(cabling: Cabling, vlan: int | None) -> Iterator[DraftLink]:
 
     Switches without any known link are connected in series as a guess.
     """
-    found: dict[frozenset[str], list[SwitchLinkEnd]] = {}
-    for end in cabling.link_ends:
-        found.setdefault(frozenset((end.switch, end.other)), []).append(end)
+    found = group_by(cabling.link_ends, lambda end: frozenset((end.switch, end.other)))
     for ends in found.values():
         yield _draft_link(cabling.devices, ends, vlan)
     joined = frozenset().union(*found)

@@ -12,6 +12,7 @@ from _mcast.net.protocols.firewall.packet_state import IpSet
 from _mcast.net.protocols.firewall.pasted import iptables_tables, parse_rules
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device
 from _mcast_site.model.firewall import Table
 from _mcast_site.model.names import match_device_name
@@ -155,10 +156,7 @@ class _Builder:
                 firewalld_guess(own.firewalld, zones),
             )
             self._add_compiled(FIREWALLD, firewall, own.firewalld[0].name)
-        groups: dict[tuple[str, bool], list[Table]] = {}
-        for table in own.tables:
-            groups.setdefault((table.tool, table.is_legacy), []).append(table)
-        for tables in groups.values():
+        for tables in group_by(own.tables, lambda table: (table.tool, table.is_legacy)).values():
             self._add_tables(tables, {name: IpSet(entries) for name, entries in own.ipsets})
 
     def _assume(self, file: str, reason: str) -> None:

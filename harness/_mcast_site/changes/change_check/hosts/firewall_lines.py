@@ -16,6 +16,7 @@ from _mcast.net.protocols.firewall.rules import Chain, FirewallRule, UnmodelledE
 from _mcast_site.ingest.draft.evidence import HostRules
 from _mcast_site.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device
 from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit
@@ -192,10 +193,7 @@ def _culprit(place: Unverified) -> Culprit:
 
 
 def _by_tool(listings: Iterable[HostRules]) -> dict[Hashable, list[HostRules]]:
-    by_tool: dict[Hashable, list[HostRules]] = {}
-    for rules in listings:
-        by_tool.setdefault((rules.host, rules.tool, rules.is_legacy), []).append(rules)
-    return by_tool
+    return group_by(listings, lambda rules: (rules.host, rules.tool, rules.is_legacy))
 
 
 class _RulesetComparison:

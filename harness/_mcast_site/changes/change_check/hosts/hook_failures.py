@@ -8,6 +8,7 @@ from collections.abc import Hashable, Iterator
 
 from _mcast.assumptions import AssumptionCode
 from _mcast_site.ingest.file_parser import InputFile
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, EvaluatedHook
 from _mcast_site.model.host_settings.tools import Tool
 from _mcast_site.model.scripts.kernel_commands import Subject
@@ -59,10 +60,7 @@ def _dependencies(device: Device) -> Iterator[tuple[EvaluatedHook, EvaluatedHook
 
     A stanza can add thousands of routes, so each is paired only with the last possible and certain failure.
     """
-    hooks_by_stanza: dict[str, list[EvaluatedHook]] = {}
-    for hook in device.hooks:
-        hooks_by_stanza.setdefault(hook.stanza, []).append(hook)
-    for hooks in hooks_by_stanza.values():
+    for hooks in group_by(device.hooks, lambda hook: hook.stanza).values():
         # For the original ifupdown, post-up is another name for up.
         hooks.sort(key=lambda hook: (hook.phase != "pre-up", hook.line))
         fallible: list[EvaluatedHook] = []

@@ -10,6 +10,7 @@ from _mcast.assumptions import Assumption
 from _mcast_site.ingest.draft.progress import quote
 from _mcast_site.ingest.draft.redaction import redacted_lines
 from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from _mcast_site.model.switchports import switchports
 from _mcast_site.model.vlan_ranges import vlans as listed_vlans
@@ -266,10 +267,7 @@ class SwitchChange:
     @cached_property
     def _by_statement(self) -> dict[tuple[str, ...], list[SettingChange]]:
         """The changes, grouped by their statements without the values."""
-        index: dict[tuple[str, ...], list[SettingChange]] = {}
-        for change in self.pair.changes:
-            index.setdefault(_statement(change), []).append(change)
-        return index
+        return group_by(self.pair.changes, _statement)
 
 
 def is_setting(change: SettingChange) -> bool:

@@ -7,6 +7,7 @@ from ipaddress import ip_address
 
 from _mcast.config.link_rules import Segment, VlanMembership, segment_of
 from _mcast.plan.resolve.reachability import breadth_first_search
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, Port, RoutedInterface
 from _mcast_site.model.port_index import carried_vlans, routed_segment, untagged_vlan
 
@@ -61,10 +62,8 @@ class Fabric:
     ) -> None:
         self.devices, self.attachments, self.links = devices, attachments, links
         self._known_vlans = known_vlans
-        self._link_ends: dict[str, list[End]] = {}
-        for end in links:
-            if end in attachments:
-                self._link_ends.setdefault(attachments[end].switch, []).append(end)
+        attached_ends = (end for end in links if end in attachments)
+        self._link_ends = group_by(attached_ends, lambda end: attachments[end].switch)
         self._domains: dict[Segment, frozenset[Segment]] = {}
 
     def has_vlan(self, switch: str, vlan: int) -> bool:

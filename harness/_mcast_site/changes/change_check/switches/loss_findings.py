@@ -8,6 +8,7 @@ from _mcast.assumptions import Assumption
 from _mcast.secrets import redact
 from _mcast_site.ingest.configs.read import Configuration
 from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Port, RoutedInterface, Vlan, vlan_subject
 from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
@@ -56,10 +57,7 @@ class _Cause(NamedTuple):
 
 def loss_findings(removals: Iterable[Removal], switches: Mapping[str, SwitchChange]) -> Iterator[Finding]:
     """Yield one finding for each port, address or switch that a change removes VLANs from."""
-    grouped: dict[_GroupKey, list[Removal]] = {}
-    for removal in removals:
-        key = _GroupKey(removal.switch, removal.port, removal.address, removal.outcome)
-        grouped.setdefault(key, []).append(removal)
+    grouped = group_by(removals, lambda each: _GroupKey(each.switch, each.port, each.address, each.outcome))
 
     yield from _removed_switches(grouped, switches)
     for key, group in grouped.items():

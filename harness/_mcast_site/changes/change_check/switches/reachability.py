@@ -12,6 +12,7 @@ from enum import Enum, auto
 from functools import cached_property
 
 from _mcast.config.link_rules import Segment, segment_of
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, Port, RoutedInterface
 from _mcast_site.model.port_index import member_vlans, switched_vlan, untagged_vlan
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
@@ -438,10 +439,7 @@ class Reachability:
 
     def _group_equivalent(self, vlans: frozenset[int]) -> list[tuple[int, ...]]:
         """Group VLANs that are carried by the same ports and exist on the same switches."""
-        groups: dict[int, list[int]] = {}
-        for vlan in sorted(vlans):
-            vlan_class = self._vlan_classes.get(vlan, 0)
-            groups.setdefault(vlan_class, []).append(vlan)
+        groups = group_by(sorted(vlans), lambda vlan: self._vlan_classes.get(vlan, 0))
         return [tuple(group) for group in groups.values()]
 
     @cached_property

@@ -10,6 +10,7 @@ from functools import cached_property, partial
 
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card, Subnet, tagged_addresses
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.changes import NO_CONDITIONS
 from _mcast_site.model.names import match_device_name
 from _mcast_site.model.port_index import member_vlans
@@ -141,10 +142,8 @@ class Cablings:
     @cached_property
     def _links_by_subnet(self) -> dict[Subnet | None, list[OpenLink]]:
         """The open links by the subnet of their untagged frames. Links with fewer choices come first."""
-        links: dict[Subnet | None, list[OpenLink]] = {}
-        for link in sorted(self.open.links, key=lambda link: (-len(link.cards), -len(link.tags))):
-            links.setdefault(link.subnet, []).append(link)
-        return links
+        links = sorted(self.open.links, key=lambda link: (-len(link.cards), -len(link.tags)))
+        return group_by(links, lambda link: link.subnet)
 
     def _choose(self) -> None:
         """Start without any guess, and place the links of each subnet if OLD then still works."""

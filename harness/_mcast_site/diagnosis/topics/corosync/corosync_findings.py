@@ -28,6 +28,7 @@ from _mcast_site.facts.names import join_names
 from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.text import name_node
 from _mcast_site.facts.traffic import QNETD_PORT, CorosyncVersion, NameAddress
+from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import ClusterStatus, is_stopped, stopped_units
 from ..hosts.host_state import HostFacts, host_states
 
@@ -70,9 +71,7 @@ def _differences(
             for config in case.all(CorosyncSettings)
             if config.where and config.is_running is is_running
         ]
-        groups: dict[tuple[tuple[str, str], ...], list[CorosyncSettings]] = {}
-        for config in configs:
-            groups.setdefault(tuple(sorted(_effective(case, config).items())), []).append(config)
+        groups = group_by(configs, lambda config: tuple(sorted(_effective(case, config).items())))
         if len(groups) < 2:
             continue
         usual = max(
@@ -351,9 +350,7 @@ def find_missing_device_votes(case: FactIndex) -> Iterator[Graded]:
 
     After a split, the device votes for only one partition by design, and may be unreachable from the others.
     """
-    views: dict[str, list[QuorumDevice]] = {}
-    for device in case.all(QuorumDevice):
-        views.setdefault(case.traffic.name_of(device.where), []).append(device)
+    views = group_by(case.all(QuorumDevice), lambda device: case.traffic.name_of(device.where))
     voting = {name for name, devices in views.items() if any(device.votes for device in devices)}
     for name, devices in views.items():
         host = case.derived(host_states).get(name)

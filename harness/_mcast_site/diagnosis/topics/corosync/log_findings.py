@@ -26,6 +26,7 @@ from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import format_duration, name_node, name_nodes
 from _mcast_site.facts.traffic import RunningDaemons
+from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import ring_paths
 
 Findings = Iterator[RuleFinding | None]
@@ -376,8 +377,7 @@ def find_config_errors(case: FactIndex) -> Findings:
     """Find nodes on which corosync rejected its configuration."""
     events = [event for event in case.timeline.faults if event.kind is EventKind.CONFIG_ERROR]
     events = [event for event in events if event.detail != OTHER_CONFIG_VERSION]
-    for node in dict.fromkeys(event.where for event in events):
-        own = [event for event in events if event.where == node]
+    for own in group_by(events, lambda event: event.where).values():
         detailed = next((event for event in reversed(own) if event.detail), own[-1])
         finding = _node_finding(case, detailed, cite(own))
         title = _NAME_ERRORS.get(detailed.detail)

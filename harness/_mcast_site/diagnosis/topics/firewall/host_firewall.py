@@ -30,6 +30,7 @@ from _mcast.secrets import redact
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts.firewall import FRONT_ENDS, AddressSet, FirewallRules
 from _mcast_site.facts.host_filters import Origin
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.firewall import PORT_FIELDS, Table, tested_ranges
 from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 
@@ -215,9 +216,7 @@ class HostFirewalls:
 
 def host_firewalls(case: FactIndex) -> dict[str, HostFirewalls]:
     """Return the ruleset of each host that has any rules. Use it through ``case.derived``."""
-    listings: dict[str, list[FirewallRules]] = {}
-    for fact in case.all(FirewallRules):
-        listings.setdefault(fact.where, []).append(fact)
+    listings = group_by(case.all(FirewallRules), lambda fact: fact.where)
     return {
         host: HostFirewalls(own, (fact for fact in case.all(AddressSet) if fact.where == host))
         for host, own in listings.items()

@@ -26,6 +26,7 @@ from _mcast_site.facts.hosts import (
 )
 from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.traffic import NameAddress
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.hosts import HostNetwork
 
 _F = TypeVar("_F")
@@ -40,9 +41,7 @@ class HostFacts(HostNetwork[Interface]):
 
     def __init__(self, name: str, facts: Iterable[Fact]) -> None:
         self.name = name
-        self._facts: dict[type, list[Fact]] = {}
-        for fact in facts:
-            self._facts.setdefault(type(fact), []).append(fact)
+        self._facts = group_by(facts, type)
         merged: dict[str, Interface] = {}
         self.is_ambiguous = False
         """Whether the outputs contradict each other, because they come from several hosts or times."""
@@ -167,9 +166,7 @@ class HostFacts(HostNetwork[Interface]):
 
 def host_states(case: FactIndex) -> dict[str, HostFacts]:
     """Group the facts by host. Use it through ``case.derived``."""
-    groups: dict[str, list[Fact]] = {}
-    for fact in case.facts:
-        groups.setdefault(fact.where, []).append(fact)
+    groups = group_by(case.facts, lambda fact: fact.where)
     return {name: HostFacts(name, facts) for name, facts in groups.items()}
 
 

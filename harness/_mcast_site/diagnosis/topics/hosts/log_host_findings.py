@@ -22,6 +22,7 @@ from _mcast_site.facts.event_kinds import HOST_EVENTS, NO_USABLE_NODE, EventKind
 from _mcast_site.facts.logs import LogEvent, SuspendedCorosync, VrrpMasters, VrrpSoleSender, classify_event
 from _mcast_site.facts.text import name_node, name_nodes
 from _mcast_site.facts.traffic import NameAddress
+from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import (
     Findings,
     cite,
@@ -68,8 +69,8 @@ def find_kernel_events(*kinds: EventKind, is_decisive: bool = True) -> Callable[
                 for event in timeline.unrelated
                 if event.kind in kinds and (timeline.is_excerpt(event) or _may_coincide(case, event))
             ]
-        for place in dict.fromkeys((event.where, event.interface) for event in found):
-            yield _finding(case, [event for event in found if (event.where, event.interface) == place])
+        for own in group_by(found, lambda event: (event.where, event.interface)).values():
+            yield _finding(case, own)
 
     return find
 
@@ -147,8 +148,7 @@ def find_carrier_losses(*, is_repeated: bool) -> Find:
             for event in events_of(incident, EventKind.CARRIER_LOST)
             if event.where in incident.nodes and not incident.scope.is_host_fault
         ]
-        for place in dict.fromkeys((event.where, event.interface) for event in events):
-            own = [event for event in events if (event.where, event.interface) == place]
+        for place, own in group_by(events, lambda event: (event.where, event.interface)).items():
             # The driver and the bond both report the same loss.
             if ((own[-1].time_s or 0) - (own[0].time_s or 0) > 2) == is_repeated:
                 yield make_finding(

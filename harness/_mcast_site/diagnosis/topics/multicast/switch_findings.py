@@ -14,6 +14,7 @@ from _mcast_site.facts.names import join_names
 from _mcast_site.facts.patterns import MEMBERSHIP_S
 from _mcast_site.facts.port_settings import TrunkLacks
 from _mcast_site.facts.snooping import Members, QuerierSeen, RouterPorts, Snooping, TableOverflow, in_vlan
+from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import cluster_paths, has_known_path
 from .bridge_queriers import failed_ring_hooks, queries_cluster
 from .probe_findings import is_link_local_alias
@@ -459,11 +460,10 @@ def find_received_queries(case: FactIndex) -> RuleFinding | None:
 
 def find_mtu_mismatch(case: FactIndex) -> RuleFinding | None:
     """Find a bridge or switch whose ports have different MTUs, unless the cluster's own ports are known."""
-    seen: dict[tuple[str, str], list[InterfaceMtu]] = {}
-    for port in case.all(InterfaceMtu):
-        if port.bridge and not has_known_path(case, port.where):
-            seen.setdefault((port.where, port.bridge), []).append(port)
-    for (_, bridge), ports in seen.items():
+    bridged = (
+        port for port in case.all(InterfaceMtu) if port.bridge and not has_known_path(case, port.where)
+    )
+    for (_, bridge), ports in group_by(bridged, lambda port: (port.where, port.bridge)).items():
         if len({port.mtu for port in ports}) > 1:
             mtus = join_names(f"{port.interface} {port.mtu}" for port in ports)
             return make_finding(f"the ports of {bridge} have different MTUs: {mtus}", ports)

@@ -21,6 +21,7 @@ from _mcast_site.facts.event_kinds import (
 )
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import name_node, name_nodes
+from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import Findings, describe, events_of, site_of, when
 
 
@@ -140,10 +141,7 @@ def find_explained_fencing(case: FactIndex) -> Iterator[RuleFinding]:
         if events_of(incident, EventKind.WATCHDOG_EXPIRED) and not explained_fencing(incident.events):
             has_lost_node = True
     for incident in reversed(case.timeline.current):
-        by_node: dict[str, list[LogEvent]] = {}
-        for event in explained_fencing(incident.events):
-            by_node.setdefault(event.peer, []).append(event)
-        for node, events in by_node.items():
+        for node, events in group_by(explained_fencing(incident.events), lambda event: event.peer).items():
             finding = _finding(case, events, is_pending=node in pending)
             yield replace(finding, command="", remedy="") if has_lost_node else finding
 

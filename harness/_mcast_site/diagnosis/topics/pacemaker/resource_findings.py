@@ -15,6 +15,7 @@ from _mcast_site.facts.logs import LogEvent, classify_event
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.pacemaker import PacemakerProblem, PacemakerState
 from _mcast_site.facts.text import name_nodes
+from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import describe
 from ..hosts.host_paths import stopped_hosts
 
@@ -59,10 +60,8 @@ def find_resource_faults(case: FactIndex) -> Iterator[RuleFinding | None]:
     faults = [problem for state in _RESOURCE_STATES for problem in problems if problem.state is state]
     names = {problem.resource for problem in faults} - {""}
     more = f" ({len(names)} resources are affected)" if len(names) > 1 else ""
-    actions: dict[str, list[PacemakerProblem]] = {}
-    for problem in problems:
-        if problem.state is PacemakerState.ACTION_FAILED:
-            actions.setdefault(problem.resource, []).append(problem)
+    failures = (problem for problem in problems if problem.state is PacemakerState.ACTION_FAILED)
+    actions = group_by(failures, lambda problem: problem.resource)
     for problem in faults:
         failed = actions.get(problem.resource) or actions.get(problem.resource.removesuffix("-clone"), [])
         located = (action for action in failed if action.node)

@@ -9,6 +9,7 @@ from _mcast_site.diagnosis.incidents.types import Timeline
 from _mcast_site.facts.event_kinds import VRRP_EVENTS, VRRP_LOSSES, EventKind, VrrpError
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.observation import Place
+from _mcast_site.model.algorithms import group_by
 
 DAY_S = 86400.0
 _RECENT_S = 600.0
@@ -115,10 +116,10 @@ def router_of(event: LogEvent) -> str:
 
 def find_outages(timeline: Timeline) -> Iterator[Outage]:
     """Yield the outages of all routers."""
-    routers: dict[str, list[LogEvent]] = {}
-    for event in timeline.events:
-        if event.kind in VRRP_EVENTS or event.kind is EventKind.BOOT:
-            routers.setdefault(router_of(event), []).append(event)
+    relevant = (
+        event for event in timeline.events if event.kind in VRRP_EVENTS or event.kind is EventKind.BOOT
+    )
+    routers = group_by(relevant, router_of)
     return (outage for events in routers.values() for outage in _Router(events).outages)
 
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from _mcast_site.model.access_lists import MULTICAST
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import AclEntry, VlanFilter
 from _mcast_site.model.switchports import switchports
 from _mcast_site.model.vlan_ranges import vlans
@@ -147,10 +148,8 @@ def _out_of_service(index: SettingIndex) -> None:
 
 def _switch_rules(index: SettingIndex) -> None:
     """Read the rules of a RouterOS switch chip, which apply only to hardware-offloaded ports."""
-    rows: dict[tuple[str, ...], list[Setting]] = {}
-    for setting in index.settings:
-        if setting.block == _SWITCH_RULES:
-            rows.setdefault(setting.clause.context, []).append(setting)
+    settings = (setting for setting in index.settings if setting.block == _SWITCH_RULES)
+    rows = group_by(settings, lambda setting: setting.clause.context)
     by_port: dict[str, list[AclEntry]] = {}
     for row in rows.values():
         values = {key: value for key, _, value in (setting.text.partition("=") for setting in row)}

@@ -4,8 +4,9 @@ A list contains the members of the lists in ``include``, without the members of 
 its own entries in ``/interface list member``.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
+from _mcast_site.model.algorithms import reachable
 from .routeros_tables import MenuTables, Row
 
 _EVERY_INTERFACE = ("all", "static")
@@ -56,12 +57,8 @@ class InterfaceLists:
 
     def dependencies(self, names: Iterable[str]) -> set[str]:
         """Return the lists among ``names``, and the lists that those lists include or exclude."""
-        found: set[str] = set()
-        pending = list(names)
-        while pending:
-            name = pending.pop()
-            if name in self and name not in found:
-                found.add(name)
-                row = self._rows.get(name, Row())
-                pending += row.names("include") + row.names("exclude")
-        return found
+        return {name for name in reachable(names, self._references) if name in self}
+
+    def _references(self, name: str) -> Sequence[str]:
+        row = self._rows.get(name, Row())
+        return row.names("include") + row.names("exclude")

@@ -11,6 +11,7 @@ from typing import Any
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.scenario.cluster_config.redaction import without_secrets
+from _mcast_site.model.algorithms import group_by
 from ..firewall.rule_texts import UNSUPPORTED_RULE
 from ..model import Draft, DraftLink, DraftNode, DraftSwitch
 from ..text import HOST_BRIDGE_PROFILES, format_flow, interface_data, link_data, node_data
@@ -217,12 +218,8 @@ def _placement(network: Data, written: Data, node: DraftNode, places: frozenset[
 
 
 def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
-    written: dict[frozenset[str], list[Any]] = {}
-    for entry in items(network.get("links")):
-        written.setdefault(link_ends(entry), []).append(entry)
-    drafted: dict[frozenset[str], list[DraftLink]] = {}
-    for new in draft.links:
-        drafted.setdefault(frozenset(new.between), []).append(new)
+    written = group_by(items(network.get("links")), link_ends)
+    drafted = group_by(draft.links, lambda new: frozenset(new.between))
     known = mapping(network, "switches").keys()
     read = {switch.name for switch in draft.switches if switch.is_read}
     is_complete = all(link.why for link in draft.links)

@@ -16,6 +16,7 @@ from typing import Any
 
 from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
 from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.names import base_name
 from ..redaction import redacted_lines
 
@@ -175,9 +176,7 @@ def _deleted(recorded: Iterable[Assumption], entries: Iterable[Mapping[str, Any]
 def _sources(
     configurations: Sequence[Configuration], assumptions: Sequence[Assumption]
 ) -> dict[str, _Source]:
-    by_file: dict[str, list[Configuration]] = {}
-    for configuration in configurations:
-        by_file.setdefault(configuration.coverage.source, []).append(configuration)
+    by_file = group_by(configurations, lambda configuration: configuration.coverage.source)
     sources = {assumption.file: _Source(group=digest_of(assumption.file)) for assumption in assumptions}
     for file, devices in by_file.items():
         source = sources[file] = _Source(group=digest_of(" ".join(map(_identity, devices))))

@@ -15,6 +15,7 @@ from _mcast.terminal import replace_unprintable
 from _mcast_site.facts.gaps import GapKind
 from _mcast_site.facts.hosts import ServiceState
 from _mcast_site.facts.pacemaker import PacemakerProblem, PacemakerState, PacemakerView
+from _mcast_site.model.algorithms import group_by
 from ..base.output_format import ParseContext
 from ..base.text import Line
 from .node_attributes import is_normal_attribute
@@ -94,9 +95,7 @@ class _Status:
             self.add(self.standby[0], PacemakerState.ALL_STANDBY)
         elif self.standby:
             self.context.report(self.standby[0], "the reason why nodes are in standby", GapKind.NOT_CHECKED)
-        resources: dict[str, list[_Instance]] = {}
-        for instance in self.instances:
-            resources.setdefault(instance.clone or instance.name, []).append(instance)
+        resources = group_by(self.instances, lambda instance: instance.clone or instance.name)
         for name, instances in resources.items():
             for instance in instances:
                 self._check_instance(instance)

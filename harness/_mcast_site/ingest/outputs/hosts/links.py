@@ -12,6 +12,7 @@ from _mcast_site.facts.host_multicast import HostAddress, InterfaceMtu, TunnelGr
 from _mcast_site.facts.hosts import Bond, BondMember, BridgePort, BridgeVlans, Interface, InterfaceCounters
 from _mcast_site.facts.observation import Place
 from _mcast_site.facts.snooping import Family, Snooping
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
 from ....model.vlan_ranges import merge_ranges
 from ..base.output_format import ParseContext, define_format
@@ -60,9 +61,7 @@ def add_links(context: ParseContext, links: Sequence[LinkRecord]) -> None:
     """Add the state of the interfaces in one listing."""
     where = context.block.host
     context.is_evaluated = True
-    members: dict[str, list[LinkRecord]] = {}
-    for link in links:
-        members.setdefault(link.general.get("master", ""), []).append(link)
+    members = group_by(links, lambda link: link.general.get("master", ""))
     lists_all = _lists_all_addresses(context.block.command)
     places = [place_of(context, link) for link in links]
     interfaces = [
@@ -252,10 +251,7 @@ def _vlan_text(context: ParseContext) -> None:
 
 def add_vlans(context: ParseContext, listed: Iterable[VlanRecord]) -> None:
     """Add the VLAN memberships of bridge ports, or the per-VLAN snooping settings of bridges."""
-    ports: dict[str, list[VlanRecord]] = {}
-    for entry in listed:
-        ports.setdefault(entry.interface, []).append(entry)
-    for name, entries in ports.items():
+    for name, entries in group_by(listed, lambda entry: entry.interface).items():
         places = [place_of(context, entry) for entry in entries]
         if any("mcast_snooping" in entry.options for entry in entries):
             for entry, at in zip(entries, places, strict=True):
