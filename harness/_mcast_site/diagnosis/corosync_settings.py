@@ -11,10 +11,9 @@ from _mcast.net.protocols.totem.group import group_of
 from ..facts.canonical import canonical_address
 from ..facts.hosts import CorosyncSettings
 from ..facts.observation import Place
-from ..facts.traffic import COROSYNC_PORT
+from ..facts.traffic import COROSYNC_PORT, FIRST_KNET_VERSION
 
 NOT_SET = "not set"
-_FIRST_KNET_VERSION = 3
 _NOT_COMPARED = Trait.LOCAL | Trait.SECRET | Trait.OMITTED
 _PLAIN_VALUE = re.compile(r"[\w.:%-]{1,255}|[0-9 ]{1,255}")
 _TLS_SYNONYMS = {"yes": "on", "1": "on", "no": "off", "0": "off"}
@@ -65,7 +64,7 @@ def canonical_settings(settings: Mapping[str, str], major_version: int | None) -
     The transport, cipher and hash are always present. Other settings are omitted if they have their default
     value or the value that corosync derives. Corosync 3 is assumed if the version is unknown.
     """
-    is_old = major_version is not None and major_version < _FIRST_KNET_VERSION
+    is_old = major_version is not None and major_version < FIRST_KNET_VERSION
     values = {key: _canonical_value(key, value) for key, value in settings.items()}
     secauth = values.pop("totem.secauth", "")
     is_secured = secauth != "off" if is_old else secauth == "on"

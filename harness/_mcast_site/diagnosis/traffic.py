@@ -18,6 +18,7 @@ from ..facts.patterns import ProbeFigures
 from ..facts.probes import NothingHeard, PeerSilent
 from ..facts.traffic import (
     COROSYNC_PORT,
+    FIRST_KNET_VERSION,
     QNETD_PORT,
     ClusterLayout,
     ConfiguredLink,
@@ -32,7 +33,6 @@ from .flow_inference import FlowInference
 
 _F = TypeVar("_F")
 UNICAST_TRANSPORTS = frozenset({"knet", "udpu"})
-_FIRST_KNET_VERSION = 3
 MAX_FLOWS = 32
 """The maximum number of flows that are taken from the input."""
 _MAX_DESCRIBED_FLOWS = 4
@@ -256,7 +256,7 @@ def _transport(facts: Sequence[Fact], layouts: Sequence[ClusterLayout]) -> tuple
             return "", Basis.UNKNOWN
         return transports.pop(), Basis.CONFIGURATION if configured else Basis.LOGS
     versions = _of(facts, CorosyncVersion)
-    defaults = {"knet" if version.major >= _FIRST_KNET_VERSION else "udp" for version in versions}
+    defaults = {"knet" if version.major >= FIRST_KNET_VERSION else "udp" for version in versions}
     return (defaults.pop(), Basis.VERSION) if len(defaults) == 1 else ("", Basis.UNKNOWN)
 
 

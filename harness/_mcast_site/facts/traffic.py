@@ -13,6 +13,7 @@ COROSYNC_PORT = 5405
 QNETD_PORT = 5403
 MAX_KNET_OVERHEAD = 200
 """An upper bound on the IP, UDP, kronosnet and encryption overhead per packet, in bytes."""
+FIRST_KNET_VERSION = 3
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

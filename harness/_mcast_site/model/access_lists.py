@@ -23,6 +23,7 @@ MULTICAST = IPv4Network("224.0.0.0/4")
 _IMPLICIT_DENY = AclEntry(action="deny")
 PacketSet = Mapping[Field, Range]
 """The inclusive range of each packet field in a set of packets. A missing field may have any value."""
+PERMIT_ALL = AclEntry(action="permit")
 
 
 class DeniedPackets(NamedTuple):

@@ -24,7 +24,6 @@ from ..needs.workload import unicast_transport
 from .blame import Blame, Culprit
 from .check_result import CheckResult
 from .cluster_check import ClusterCheck, ClusterComparison, IsRepaired
-from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import CheckedChange, run_checks
 from .cluster_needs.known_paths import further_link_ports, with_known_paths
 from .cluster_needs.lost_paths import blame_lost_paths
@@ -43,7 +42,7 @@ from .ignored_changes import ignored_change_notes
 from .inputs.snapshot_files import input_findings, pasted_copies
 from .inventory import Inventory
 from .line_diff import EndangeredNeed, SettingChange, Unverified
-from .losses import ConnectivityLoss
+from .losses import ConnectivityLoss, Finding
 from .matched_lags import MatchedLags, find_matched_lags
 from .needs_check import CheckScope, NeedOptions, NeedsCheck, check_needs
 from .network_assumptions import assumptions_among, draft_in_vlan, network_assumptions, vary_vendor_defaults

@@ -25,6 +25,7 @@ GUESTS_TITLE = "Guests"
 BOOT_REMEDY = "add --boot --allow-programs"
 REHEARSAL_REMEDY = "run mcast rehearse for a procedure"
 _INTERFACE_BLOCK = re.compile(r"interface |/interface (?:bridge port|ethernet|bonding) ")
+NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 
+from _mcast.assumptions import Assumption
 from _mcast.errors import ArgumentError
 from _mcast_site.model.names import match_port_name, to_scenario_name
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
@@ -41,6 +42,9 @@ class ConnectivityLoss:
         if self.port or not self.vlans:
             return f"{self.device}:{self.port}"
         return f"vlan:{format_ranges(self.vlans)}"
+
+
+Finding = ConnectivityLoss | Unverified | Assumption
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

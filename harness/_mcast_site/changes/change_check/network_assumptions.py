@@ -8,9 +8,9 @@ from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind, Assum
 from _mcast.engine.batch.coordinator import Batch
 from _mcast_site.ingest.draft.model import Draft
 from _mcast_site.ingest.load import Site
-from .cluster_needs.deliberate_moves import Finding
 from .comparison import NetworkComparison
 from .inputs.recorded_faults import summarise_recorded_faults
+from .losses import Finding
 from .network_models import SimulatedNetwork
 from .pairing import DevicePair
 from .site import Deployment

@@ -24,7 +24,7 @@ from _mcast_site.ingest.site_network.wiring import Card
 from _mcast_site.model.devices import Port
 from _mcast_site.model.names import match_device_name
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
-from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
 from ..pairing import new_cluster_copies
 from .bond_members import has_replacement
@@ -32,7 +32,6 @@ from .node_list import node_list_lines
 from .renumbering import Renumbering
 from .replaced_cards import has_equivalent_port, replaced_cards
 
-Finding = Unverified | Assumption | ConnectivityLoss
 _ELSEWHERE = IPv4Address("192.0.2.1")
 _UNUSED_PORT = 4
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"

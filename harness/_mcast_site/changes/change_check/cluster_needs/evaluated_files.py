@@ -14,11 +14,11 @@ from _mcast_site.ingest.storage_files import changes_only_servers, is_exports_fi
 from _mcast_site.model.host_settings.sysctl_files import ASSUMED_TUNING
 from _mcast_site.model.names import match_device_name
 from ..line_diff import FaultyLine, UnparsedFile, Unverified
-from ..losses import ConnectivityLoss, PossibleLoss
+from ..losses import ConnectivityLoss, Finding, PossibleLoss
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
 from .ceph_changes import evaluated_ceph_files
-from .deliberate_moves import Finding, Revision
+from .deliberate_moves import Revision
 from .guests import evaluated_guest_files
 from .host_services import changes_only_service_servers
 from .nfs_exports import export_findings

@@ -20,11 +20,11 @@ from _mcast_site.ingest.draft.firewall.node_rules import link_layer_doubts
 from _mcast_site.ingest.load import Site
 from ..hosts.alternative_names import alternative_name_assumptions
 from ..line_diff import FaultyLine, SettingChange, ToolDependence, UninstalledFile, Unverified
-from ..losses import ReplacedGateway
+from ..losses import Finding, ReplacedGateway
 from ..needs_check import CheckScope, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
 from .absent_peers import absent_peer_doubts
-from .deliberate_moves import DeliberateMoves, Finding, Revision
+from .deliberate_moves import DeliberateMoves, Revision
 from .dependencies import LineDependencies
 from .evaluated_files import revise_files
 from .guests import GuestCheck

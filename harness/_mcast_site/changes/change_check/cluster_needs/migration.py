@@ -11,9 +11,10 @@ from _mcast_site.changes.needs.flows import parse_named_flow
 from _mcast_site.ingest.address_references import new_migration_network
 from _mcast_site.ingest.load import Site
 from ..line_diff import FaultyLine, Unverified
+from ..losses import Finding
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
-from .deliberate_moves import Finding, Revision
+from .deliberate_moves import Revision
 from .dependencies import LineDependencies
 
 

@@ -39,10 +39,10 @@ from _mcast_site.model.scripts.kernel_commands import Subject, sysctl_assignment
 from _mcast_site.model.scripts.startup_lines import SYSCTL_CONF, is_sysctl_file, parse_startup_file
 from ..inputs.pending_interfaces import overwritten_changes
 from ..line_diff import BOOT_REMEDY, BootDoubt, EndangeredNeed, UnparsedFile, Unverified
+from ..losses import Finding
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
 from .permissions import permission_findings
-from .proxmox_inputs import Finding
 from .unbootable_changes import without_futile_advice
 
 _CHANGED = "the effect of this file at boot is not evaluated"

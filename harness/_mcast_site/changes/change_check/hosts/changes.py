@@ -32,8 +32,8 @@ from ..cluster_check import ClusterComparison
 from ..host_ports import HostPorts
 from ..inputs.snapshot_files import UNNAMED_HOST
 from ..inventory import Inventory, names_any
-from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, ToolDependence, Unverified
-from ..losses import ConnectivityLoss, MovedGateway, ReplacedGateway
+from ..line_diff import NO_PATH_REMOVED, EndangeredNeed, FaultyLine, SettingChange, ToolDependence, Unverified
+from ..losses import ConnectivityLoss, Finding, MovedGateway, ReplacedGateway
 from ..pairing import DevicePair, files_by_configuration
 from ..site import switch_pairs
 from ..switches.link_aggregation import VPC_PLATFORM
@@ -45,7 +45,7 @@ from .firewalld import firewalld_findings, is_compared_zone
 from .hook_failures import skippable_hooks
 from .name_resolution import name_findings
 from .proxmox_firewall import proxmox_firewall_findings
-from .proxmox_inputs import Finding, proxmox_files
+from .proxmox_inputs import proxmox_files
 from .proxmox_sdn import sdn_findings, vnet_vlans
 from .setting_effects import REMEDIES
 from .state import HostComparison
@@ -59,7 +59,6 @@ _HARMFUL = {
     "moved": {Effect.RESTRICTS, Effect.INTERRUPTS},
 }
 """The effects with which each kind of change can remove a path."""
-_NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _INCLUDED = "the included files are not part of the input, and are assumed to change no existing interface"
 
 
@@ -341,7 +340,7 @@ class _HostChange:
         if rule is not None:
             if self._may_remove_path(change, rule, changes):
                 return replace(finding, reason=rule.reason)
-            return replace(finding, reason=_NO_PATH_REMOVED).out_of_scope()
+            return replace(finding, reason=NO_PATH_REMOVED).out_of_scope()
         if change.setting.impact is Impact.ROUTING:
             finding = replace(finding, reason="traffic between subnets is not checked")
             return finding if is_routed else finding.out_of_scope()

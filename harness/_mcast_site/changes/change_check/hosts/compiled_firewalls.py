@@ -9,9 +9,9 @@ from _mcast_site.ingest.draft.evidence import HostRules
 from _mcast_site.model.devices import Device
 from ..blame import Culprit
 from ..line_diff import Unverified
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, PossibleDrop
 from .firewall_lines import firewall_findings
-from .proxmox_inputs import Finding, culprit_at, unverified_at
+from .proxmox_inputs import culprit_at, unverified_at
 
 
 def unverified_change(culprit: Culprit, reason: str) -> Unverified:

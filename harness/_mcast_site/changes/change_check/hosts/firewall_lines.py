@@ -7,7 +7,6 @@ from functools import cached_property
 from pathlib import PurePath
 from typing import NamedTuple
 
-from _mcast.assumptions import Assumption
 from _mcast.config.cluster import ClusterConfig
 from _mcast.net.protocols.firewall.difference import DroppedTraffic, TableDifference, compare_tables
 from _mcast.net.protocols.firewall.packet_sets import TooComplexError
@@ -21,11 +20,10 @@ from _mcast_site.model.devices import Device
 from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit
 from ..line_diff import Unverified
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, PossibleDrop
 from .corosync_ports import non_member_traffic
 from .unusual_sources import unusual_traffic
 
-_Finding = ConnectivityLoss | Unverified | Assumption
 _LineKey = tuple[Hashable, str, str]
 """The table of a line, its text, and the text of the rule that starts on it."""
 _UNKNOWN_EFFECT = "the rule may affect traffic that is not simulated"
@@ -131,7 +129,7 @@ def firewall_findings(
     has_cluster: bool,
     clusters: Sequence[ClusterConfig] = (),
     hosts: Sequence[Device] = (),
-) -> Iterator[_Finding]:
+) -> Iterator[Finding]:
     """Yield the changed lines of a firewall that drop more packets than before, or may do so.
 
     Traffic of working connections that is certainly dropped is a loss, even if the cluster does not use it.

@@ -12,10 +12,11 @@ from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.service_inputs import FirewalldFolder, firewalld_guess
 from _mcast_site.ingest.site_network.hosts import Host
 from ..line_diff import SettingChange, Unverified
+from ..losses import Finding
 from ..pairing import DevicePair
 from .compiled_firewalls import changed_rules
 from .interfaces import formerly_unused, predecessors
-from .proxmox_inputs import Finding, changed_problems
+from .proxmox_inputs import changed_problems
 
 _ONE_SIDED = "only one version has files of firewalld for this host, so the other version's rules are unknown"
 

@@ -13,7 +13,7 @@ from _mcast_site.model.devices import Device, EvaluatedHook
 from _mcast_site.model.host_settings.tools import Tool
 from _mcast_site.model.scripts.kernel_commands import Subject
 from ..line_diff import BootDoubt
-from .proxmox_inputs import Finding
+from ..losses import Finding
 
 _LINK_LAYER = frozenset({Subject.LINK, Subject.VLAN, Subject.MDB})
 

@@ -38,9 +38,9 @@ from _mcast_site.ingest.draft.hosts.uplinks import uplink_at
 from _mcast_site.ingest.file_parser import digest_of
 from _mcast_site.ingest.load import Site
 from ..blame import Culprit
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, Finding
 from .compiled_firewalls import changed_rules, responsible_line, unverified_change
-from .proxmox_inputs import Finding, changed_problems, nearest_files, proxmox_files
+from .proxmox_inputs import changed_problems, nearest_files, proxmox_files
 
 _LOCAL_RULES = ("-A INPUT -i lo -j ACCEPT",)
 """pve-firewall accepts a node's connections to itself before any rule of the files."""

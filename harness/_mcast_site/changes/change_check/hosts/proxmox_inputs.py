@@ -15,9 +15,6 @@ from _mcast_site.ingest.file_keys import file_key
 from _mcast_site.ingest.load import Site
 from ..blame import Culprit
 from ..line_diff import Unverified
-from ..losses import ConnectivityLoss
-
-Finding = ConnectivityLoss | Unverified | Assumption
 
 
 @dataclass(frozen=True, slots=True)

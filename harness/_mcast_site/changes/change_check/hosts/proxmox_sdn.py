@@ -15,9 +15,8 @@ from _mcast_site.model.names import match_device_name
 from _mcast_site.model.vlan_ranges import vlans
 from ..blame import Culprit
 from ..line_diff import Unverified
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, Finding
 from .proxmox_inputs import (
-    Finding,
     ProxmoxFile,
     changed_problems,
     culprit_at,

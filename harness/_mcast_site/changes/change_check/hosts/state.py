@@ -26,10 +26,9 @@ from .combinations import VLAN_MTU
 from .differences import HostDifference, Severity, Surroundings
 from .interfaces import compared_settings, guest_interfaces, is_bare, started_interfaces, usable_addresses
 from .setting_effects import EFFECTS, SWITCH_INDEPENDENT, SettingEffect, fail_back_members
-from .validation import new_invalid_values
+from .validation import MAX_MTU, new_invalid_values
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
-_MAX_MTU = 65535
 _MAX_USUAL_MTU = 10_000
 _DIVERTED = "is assumed to have no guests, because a new VLAN interface on its uplink takes these frames"
 _NOT_CARRIED = "is assumed to need no uplink, because its switch port does not carry these VLANs"
@@ -417,7 +416,7 @@ class HostComparison:
         largest = max(new_mtus)
         is_largest_raised = largest > max(old_mtus)
         path_mtu = min((*new_mtus, *self._switch_mtus(new)))
-        if is_largest_raised and largest > _MAX_MTU:
+        if is_largest_raised and largest > MAX_MTU:
             yield Severity.LOSS, f"gets MTU {largest}, which the kernel rejects"
         elif is_largest_raised and largest > _MAX_USUAL_MTU:
             yield Severity.UNVERIFIED, f"gets MTU {largest}, which most Ethernet cards do not support"

@@ -14,9 +14,9 @@ from _mcast_site.model.host_settings.sysctl_changes import can_pass_boot
 from _mcast_site.model.scripts.boot_files import hardware_settings
 from _mcast_site.model.scripts.startup_lines import is_sysctl_file, parse_startup_file, read_sysctls
 from ..line_diff import BootDoubt
+from ..losses import Finding
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
-from .proxmox_inputs import Finding
 
 _REAL_HOST = "try the change on a spare host, because a lab cannot test it"
 

@@ -25,7 +25,7 @@ from .combinations import rejected_combinations
 
 _MAX_NAME_BYTES = 15
 _MIN_MTU = 68
-_MAX_MTU = 65535
+MAX_MTU = 65535
 _PLACEHOLDER_MARKS = frozenset("{$<*")
 
 
@@ -103,7 +103,7 @@ def _validate(interface: HostInterface) -> Iterator[InvalidValue]:
         reason = f"the kernel rejects the VLAN ID {interface.vlan} of {name}"
         yield InvalidValue(name, subject="invalid VLAN", reason=reason, is_certain=True)
     # The loopback interface has other limits, and 0 can select the default.
-    if interface.mtu and name != "lo" and not _MIN_MTU <= interface.mtu <= _MAX_MTU:
+    if interface.mtu and name != "lo" and not _MIN_MTU <= interface.mtu <= MAX_MTU:
         reason = f"the kernel rejects the MTU {interface.mtu} of {name}"
         yield InvalidValue(name, subject="invalid MTU", reason=reason, is_certain=False)
     for text in interface.addresses or ():

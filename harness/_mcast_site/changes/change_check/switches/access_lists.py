@@ -7,14 +7,17 @@ from ipaddress import ip_network
 
 from _mcast.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
 from _mcast_site.ingest.configs.base.classify import defined_names, referring_lines
-from _mcast_site.model.access_lists import denies, matched_packets, matches_everything, newly_denied
+from _mcast_site.model.access_lists import (
+    PERMIT_ALL,
+    denies,
+    matched_packets,
+    matches_everything,
+    newly_denied,
+)
 from _mcast_site.model.devices import AclEntry, Port, RoutedInterface
 from ..line_diff import SettingChange
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, PossibleDrop
 from .change import SwitchChange
-from .loss_findings import Finding
-
-_PERMIT_ALL = AclEntry(action="permit")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -66,7 +69,7 @@ class StricterList:
             return False
         before = list(_general_entries(self.old))
         after = list(_general_entries(self.new))
-        permits_everything = _PERMIT_ALL in after and all(entry.action == "permit" for entry in after)
+        permits_everything = PERMIT_ALL in after and all(entry.action == "permit" for entry in after)
         return before == after or permits_everything
 
 
@@ -115,8 +118,8 @@ def _compare_lists(
 ) -> StricterList | None:
     """Compare the access lists of an interface in one direction. Return None if no more is denied."""
     # An interface without a list, or with an undefined list, permits everything.
-    old_entries = switch.old.acls.get(getattr(before, direction), (_PERMIT_ALL,))
-    new_entries = switch.new.acls.get(getattr(after, direction), (_PERMIT_ALL,))
+    old_entries = switch.old.acls.get(getattr(before, direction), (PERMIT_ALL,))
+    new_entries = switch.new.acls.get(getattr(after, direction), (PERMIT_ALL,))
     binding_changes = switch.lines_setting([before], [after], (direction,))
     old_lines = [entry.line for entry in old_entries]
     new_lines = [entry.line for entry in new_entries]

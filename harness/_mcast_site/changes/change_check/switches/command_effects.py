@@ -8,9 +8,9 @@ from _mcast_site.emit.effects import EffectTable
 from _mcast_site.emit.model import OutageScope, SwitchEffect
 from _mcast_site.ingest.configs.base.classify import rule_for
 from ..line_diff import SettingChange, Unverified
+from ..losses import Finding
 from .change import SwitchChange, is_setting
 from .idle_subjects import idle_subjects
-from .loss_findings import Finding
 
 _UNKNOWN = "it is not known whether changing this setting interrupts traffic"
 

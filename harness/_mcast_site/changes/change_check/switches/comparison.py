@@ -14,6 +14,7 @@ from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from ..inventory import Inventory
 from ..line_diff import Unverified
+from ..losses import Finding
 from ..pairing import DevicePair
 from ..site import Deployment
 from .change import SwitchChange
@@ -22,7 +23,7 @@ from .fabric import End, addresses
 from .lag_count import lag_count_doubts
 from .link_aggregation import LagChanges
 from .login_filters import login_findings
-from .loss_findings import Finding, loss_findings
+from .loss_findings import loss_findings
 from .multicast_settings import multicast_findings
 from .port_delays import delay_findings
 from .port_settings import port_findings, spare_port_assumptions

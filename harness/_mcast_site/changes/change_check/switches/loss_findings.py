@@ -4,7 +4,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from typing import NamedTuple
 
-from _mcast.assumptions import Assumption
 from _mcast.secrets import redact
 from _mcast_site.ingest.configs.read import Configuration
 from _mcast_site.ingest.draft.progress import quote
@@ -15,14 +14,13 @@ from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import format_vlans
 from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from ..blame import Culprit
-from ..line_diff import SettingChange, Unverified
-from ..losses import ConnectivityLoss, PossibleLoss, PrunedVlans, ReplacedVlans
+from ..line_diff import SettingChange
+from ..losses import ConnectivityLoss, Finding, PossibleLoss, PrunedVlans, ReplacedVlans
 from .change import SwitchChange
 from .fabric import is_enabled
 from .multicast_settings import has_same_multicast
 from .reachability import Endpoint, Removal, RemovalOutcome
 
-Finding = ConnectivityLoss | Unverified | Assumption
 _VLAN_KEYS = ("mode", "vlan", "native", "vlans")
 _DOUBTS = {
     RemovalOutcome.UNKNOWN_HOSTS: (

@@ -9,9 +9,9 @@ from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.port_index import member_vlans
 from _mcast_site.model.port_trees import PortTree, port_tree
 from ..line_diff import Downtime, SettingChange
+from ..losses import Finding
 from .change import SwitchChange
 from .fabric import is_enabled
-from .loss_findings import Finding
 
 _ROUTEROS_PROPERTIES = frozenset({"protocol-mode", "forward-delay", "max-message-age", "edge"})
 _NOT_SIMULATED = "this spanning tree setting is not simulated, because it delays no port by more than 3 s"

@@ -19,12 +19,11 @@ from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from _mcast_site.model.tree_settings import Edge
 from ..inventory import Usage, names_any
 from ..line_diff import CLUSTER_ONLY, EndangeredNeed, SettingChange
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, Finding
 from .access_lists import stricter_lists
 from .change import SwitchChange
 from .fabric import JUMBO, is_enabled
 from .link_aggregation import LagChanges
-from .loss_findings import Finding
 
 _MAY_START_DOWN = frozenset({"cisco-nxos", "aos-cx", "netiron", "dell-os9"})
 _MODES = {"switchport mode access": "access", "switchport mode trunk": "trunk", "no switchport": "routed"}

@@ -6,9 +6,8 @@ from ipaddress import IPv4Network
 
 from _mcast_site.model.switch_settings.routing import Destination, SwitchRoute
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, Finding
 from .change import SwitchChange
-from .loss_findings import Finding
 from .routes import StaticRoutes
 
 

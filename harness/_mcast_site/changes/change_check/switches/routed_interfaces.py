@@ -15,11 +15,11 @@ from _mcast_site.model.devices import STANDARD_MTU, Device, InterfaceKind, Route
 from _mcast_site.model.names import is_management_port
 from _mcast_site.model.port_index import switched_vlan, untagged_vlan
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, Finding
 from .access_lists import stricter_lists
 from .change import SwitchChange
 from .fabric import JUMBO, is_enabled
-from .loss_findings import Finding, address_cause
+from .loss_findings import address_cause
 from .port_settings import lost_enabling
 from .routes import StaticRoutes, tunnel_sources
 

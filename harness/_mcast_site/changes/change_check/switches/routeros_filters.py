@@ -25,9 +25,8 @@ from _mcast_site.ingest.configs.switches.routeros_lists import InterfaceLists
 from _mcast_site.ingest.configs.switches.routeros_tables import MenuTables, tables
 from _mcast_site.model.devices import Device
 from ..line_diff import SettingChange
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, PossibleDrop
 from .change import SwitchChange
-from .loss_findings import Finding
 from .routeros_items import list_users
 
 _TO_DEVICE = NameCondition(field=Field.OUT_INTERFACE, names=("",))

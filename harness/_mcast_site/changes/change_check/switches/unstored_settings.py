@@ -27,12 +27,12 @@ from _mcast_site.ingest.configs.base.setting_effects.links import (
 from _mcast_site.ingest.configs.base.setting_effects.routing import CONVERGENCE
 from _mcast_site.ingest.configs.switches.junos_lags import device_count, read_lag_count
 from _mcast_site.model.switch_settings.features import WHOLE_SWITCH, FeatureList, ListKind
-from ..line_diff import EndangeredNeed, SettingChange, Unverified
+from ..line_diff import NO_PATH_REMOVED, EndangeredNeed, SettingChange, Unverified
+from ..losses import Finding
 from .access_lists import OutboundLists
 from .bpdu_guards import BpduGuards
 from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
-from .loss_findings import Finding
 from .port_settings import has_generous_limit
 from .retired_networks import RetiredNetworks
 from .route_changes import RouteChanges
@@ -49,7 +49,6 @@ _FOR_HOST_PORTS = frozenset({Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOP
 _ALLOWS_LOOP = frozenset({Effect.FILTERS_BPDUS, Effect.RUNS_SPANNING_TREE})
 _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
-_NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
 
 
@@ -84,7 +83,7 @@ class UnstoredSettings:
     def _finding(self, change: SettingChange, rule: Rule | None) -> Finding:
         """Evaluate one statement. The special cases take precedence over the table of effects."""
         if self._is_harmless(change):
-            return change.unverified(_NO_PATH_REMOVED).out_of_scope()
+            return change.unverified(NO_PATH_REMOVED).out_of_scope()
         if self._breaks_other_feature(change):
             doubt = change.unverified("another setting of the switch stops working after this change")
             return EndangeredNeed.instead_of(doubt, "revert this line, or replace the dependent setting")
@@ -237,7 +236,7 @@ class UnstoredSettings:
                 return EndangeredNeed.instead_of(change.unverified(reason), "keep trusting the uplink")
             return change.unverified(reason)
         adds_guard = rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change)
-        assumption = _NO_BPDUS if adds_guard else _NO_PATH_REMOVED
+        assumption = _NO_BPDUS if adds_guard else NO_PATH_REMOVED
         return change.unverified(assumption).out_of_scope()
 
     def _distrusts_uplink(self, change: SettingChange) -> bool:

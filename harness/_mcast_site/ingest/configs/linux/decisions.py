@@ -42,6 +42,7 @@ _GATEWAY = re.compile(
 )
 _ROUTING_REASON = "routes affect only traffic between subnets"
 _DEFAULT_REASON = "this setting is not modelled and could affect cluster traffic"
+UNKNOWN_INTERFACE = "cannot determine which interface this setting applies to"
 
 
 @dataclass(slots=True, kw_only=True)

@@ -14,7 +14,7 @@ from _mcast_site.model.host_settings.tools import Omission, Tool
 from ..base.line_coverage import LineStatus, worst_status
 from ..syntax.ini import Entry, IniSection, sections
 from .bridge_settings import parse_boolean, parse_unsigned
-from .decisions import used_if
+from .decisions import UNKNOWN_INTERFACE, used_if
 from .keyfile_omissions import (
     ADDRESS_KEY,
     ETHERNET,
@@ -49,7 +49,6 @@ _WITHOUT_ADDRESSES = frozenset({"disabled", "ignore", "link-local"})
 _REFERENCES = frozenset({"master", "controller", "parent"})
 _ROUTE = re.compile(r"routes?\d*")
 _ROUTE_OPTION = re.compile(r"\b(ip|nh|mt|table|type|src) ?= ?([^\s,]+)")
-_NO_NAME = "cannot determine which interface this setting applies to"
 _VXLAN = {"id": "vni", "local": "local", "remote": "remote", "parent": "over"}
 _IGNORED = {row.keyword for row in BRIDGE_OPTIONS.values() if Tool.NETWORK_MANAGER in row.ignored_by}
 _HARMLESS = re.compile(
@@ -160,7 +159,8 @@ def read_files(host: LinuxHost, found: Iterable[Sequence[IniSection]]) -> None:
                 with host.parsing(entry.line, *subjects) as decision:
                     fates.append(_take(host, link, section, entry, names, references))
                     decision.add(
-                        fates[-1], _NO_NAME if link is None and fates[-1] is LineStatus.NOT_UNDERSTOOD else ""
+                        fates[-1],
+                        UNKNOWN_INTERFACE if link is None and fates[-1] is LineStatus.NOT_UNDERSTOOD else "",
                     )
             if not section.entries or section.entries[0].line != section.line:  # nmcli prints no headers
                 host.decide(

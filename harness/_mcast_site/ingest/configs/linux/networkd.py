@@ -14,7 +14,7 @@ from _mcast_site.model.host_settings.tools import Tool
 from ..base.line_coverage import LineStatus, worst_status
 from ..syntax.ini import Entry, IniSection, sections
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
-from .decisions import Decision, used_if
+from .decisions import UNKNOWN_INTERFACE, Decision, used_if
 from .links import KINDS, LinkKind, LinuxHost, LinuxLink
 from .option_effects import rule_for
 from .shared_rules import bridge_option, bridge_setting, mac_address, named_bond_option, route, tunnel_setting
@@ -32,7 +32,6 @@ _ITEM_KEYS = {
     "DHCPServerStaticLease": "MACAddress",
 }
 """The keys that tell repeated sections apart."""
-_NO_NAME = "cannot determine which interface this setting applies to"
 _SHADOWED = "networkd applies only the first file that matches an interface, but the files were merged"
 _MAX_SUBJECTS = 64
 _MATCH_KEYS = frozenset(
@@ -65,7 +64,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
                     if not decision.option:
                         fate = LineStatus.WITHOUT_INFLUENCE
                     is_known = fate is not LineStatus.NOT_UNDERSTOOD or rule_for(decision.option)
-                    decision.add(fate, "" if is_known or subjects else _NO_NAME)
+                    decision.add(fate, "" if is_known or subjects else UNKNOWN_INTERFACE)
                     _set_subjects(decision, subjects)
                     is_used |= fate is LineStatus.USED
             with host.parsing(section.line) as decision:

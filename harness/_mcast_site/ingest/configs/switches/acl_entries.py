@@ -12,7 +12,7 @@ from ipaddress import IPv4Address, IPv4Network
 from itertools import product
 from math import prod
 
-from _mcast_site.model.access_lists import matches_everything
+from _mcast_site.model.access_lists import PERMIT_ALL, matches_everything
 from _mcast_site.model.devices import AclEntry
 from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
 
@@ -63,7 +63,6 @@ On platforms that are not listed, an access list must end with an explicit catch
 """
 _DENIES_ROUTED = frozenset({"dell-os9", "dell-os10", "dell-n"})
 """The further platforms whose manuals specify an implicit deny. It can also drop ARP packets there."""
-_PERMIT_ALL = AclEntry(action="permit")
 _CLIENT_PORTS = "32768-65535"
 _WILDCARD_MASKS = frozenset({*_FINAL_ACTION, "cisco-sg", "dell-n"}) - {"aos-cx"}
 _NEUTRAL_PROPERTIES = frozenset({("new-dst-ports", ""), ("mac-protocol", "ip")})
@@ -112,7 +111,7 @@ class AccessList:
 
     def reject(self, setting: Setting) -> None:
         """Record that the access list contains a statement that the model cannot represent."""
-        self.widen(setting, -1, [_PERMIT_ALL])
+        self.widen(setting, -1, [PERMIT_ALL])
 
     def widen(self, setting: Setting, sequence: int, entries: list[AclEntry]) -> None:
         """Like ``reject``, but for an entry that permits no more than the given entries."""
@@ -124,10 +123,10 @@ def most_permissive(index: SettingIndex, found: AccessList) -> tuple[AclEntry, .
     """Return entries that deny a routed connection only if the access list certainly denies it."""
     entries = replace(found, entries=found.entries | found.widened).in_order()
     if not 0 < len(entries) <= _MAX_ENTRIES:
-        return (_PERMIT_ALL,)
+        return (PERMIT_ALL,)
     platform = index.device.platform
     ends_with_deny = found.is_routed or platform in _DENIES_ROUTED or _FINAL_ACTION.get(platform) == "deny"
-    return entries if ends_with_deny else (*entries, _PERMIT_ALL)
+    return entries if ends_with_deny else (*entries, PERMIT_ALL)
 
 
 def with_final_action(index: SettingIndex, found: AccessList) -> tuple[AclEntry, ...] | None:
@@ -220,7 +219,7 @@ def strictest_entries(rule: Sequence[str]) -> list[AclEntry]:
 def _widened_permit(entries: list[AclEntry], rest: Sequence[str]) -> list[AclEntry]:
     """Return a substitute for a permit entry that ends with unsupported tokens, such as an ICMP type."""
     if not entries:
-        return [_PERMIT_ALL]
+        return [PERMIT_ALL]
     # An "established" entry passes the replies to a client, but opens no connection to a service.
     ports = _CLIENT_PORTS if list(rest) == ["established"] else ""
     return [replace(entry, destination_ports=ports) for entry in entries]
@@ -378,7 +377,7 @@ def _junos_filters(index: SettingIndex) -> dict[str, AccessList]:
         except ValueError, KeyError:
             entries = []
         if not entries:
-            lists[name].widen(term[0][0], sequence, [] if _discards(term) else [_PERMIT_ALL])
+            lists[name].widen(term[0][0], sequence, [] if _discards(term) else [PERMIT_ALL])
         lists[name].entries[sequence] = [replace(entry, line=term[0][0].line.number) for entry in entries]
     return lists
 

@@ -16,6 +16,7 @@ STP_SCOPE = rf"{STP}(?: (?:vlan(?:-id)?|mst|instance|ethernet))?(?: [\w/,-]*\d[\
 MLAG_DOMAIN = r"(?:mlag configuration|vpc domain \d+|vsx|vlt[- ]domain \d+)"
 VTEP = r"interface (?:nve|vxlan) ?\d+"
 GATEWAY_GROUP = rf"(?:standby|hsrp|vrrp|vrrp-group|{JUNOS_UNIT} family \S+ address \S+ vrrp\S*)(?: \d+)?"
+ROUTING_PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
 
 
 def irrelevant(reason: str, *patterns: str) -> Rule:

@@ -6,15 +6,14 @@ from .common import (
     JUNOS_OPTIONS,
     JUNOS_PORT,
     JUNOS_UNIT,
-    JUNOS_VRF,
     MLAG_DOMAIN,
+    ROUTING_PROTOCOL,
     VTEP,
     irrelevant,
     setting,
     unmodelled,
 )
 
-_PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
 _ROUTEROS_FILTER = r"/ip(?:v6)? firewall (?:filter|raw)"
 _FIREWALL = "the rules of the router's firewall are not modelled"
 
@@ -29,8 +28,8 @@ EXCEPTIONS = (
     setting(
         Effect.RESTRICTS,
         "this statement turns a function off",
-        rf"(?:{_PROTOCOL}|{VTEP}|{MLAG_DOMAIN}|{GATEWAY_GROUP}|vrf|evpn) (?:\S+ )*shutdown",
-        rf"{_PROTOCOL}(?: (?:group|neighbor|area|interface) \S+)* disable|{GATEWAY_GROUP} disabled?",
+        rf"(?:{ROUTING_PROTOCOL}|{VTEP}|{MLAG_DOMAIN}|{GATEWAY_GROUP}|vrf|evpn) (?:\S+ )*shutdown",
+        rf"{ROUTING_PROTOCOL}(?: (?:group|neighbor|area|interface) \S+)* disable|{GATEWAY_GROUP} disabled?",
         r"/ip settings ip-forward=no|/ipv6 settings (?:disable-ipv6=yes|forward=no)",
         r"/ip dhcp-server lease block-access=yes|/ip settings rp-filter=(?:strict|loose)",
         r"system processes \S+ disable|/system package disabled=yes",

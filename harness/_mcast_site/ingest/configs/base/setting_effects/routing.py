@@ -1,10 +1,9 @@
 """Statements that affect only the traffic between subnets."""
 
 from ..line_rules import Effect
-from .common import JUNOS_UNIT, JUNOS_VRF, routing, setting
+from .common import JUNOS_UNIT, JUNOS_VRF, ROUTING_PROTOCOL, routing, setting
 
-_PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
-_IN_PROTOCOL = rf"{_PROTOCOL} (?:\S+ )*"
+_IN_PROTOCOL = rf"{ROUTING_PROTOCOL} (?:\S+ )*"
 
 CONVERGENCE = routing(
     Effect.TUNES,
