@@ -385,7 +385,7 @@ def _has_used_lines(configuration: Configuration) -> bool:
     coverage = configuration.coverage
     # An excerpt may refer to VLANs only by names that it does not define.
     is_excerpt = configuration.platform.names_vlans and any(
-        clause.text.startswith("protocols ") for line in coverage.lines for clause in coverage.clauses(line)
+        clause.text.startswith("protocols ") for _, clause in coverage.all_clauses()
     )
     return configuration.platform is _OUTPUTS or is_excerpt or coverage.counts()[LineStatus.USED] > 0
 

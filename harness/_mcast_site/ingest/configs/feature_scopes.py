@@ -26,9 +26,8 @@ _INSPECTIONS = ("snooping vlan", "inspection vlan", "arp-protect vlan")
 def read_feature_scopes(device: Device, coverage: LineCoverage) -> None:
     """Store the scopes of the features of a switch."""
     scopes = device.scopes
-    for line in coverage.lines:
-        for clause in coverage.clauses(line):
-            _read_objects(scopes, str(clause))
+    for _, clause in coverage.all_clauses():
+        _read_objects(scopes, str(clause))
     for clause, subjects in coverage.unstored_statements():
         for ports in _port_sets(device, clause):
             ports.update(ports_of(device, clause, subjects) or [WHOLE_SWITCH])
@@ -38,7 +37,7 @@ def read_feature_scopes(device: Device, coverage: LineCoverage) -> None:
         # Any word of these statements may be the name of a list.
         if "match" in clause.text:
             scopes.matched_names.update(clause.text.lower().split())
-        if clause.context and "deny" in clause.context[0].split():
+        if "deny" in clause.outermost_block.split():
             scopes.denied_names.update(clause.text.lower().split())
         if match := _NAT_LIST.match(clause.text):
             scopes.nat_names.add(match[1].lower())

@@ -41,9 +41,8 @@ def read_routing(device: Device, coverage: LineCoverage) -> None:
     """Store the routing settings of a switch."""
     routing = device.routing
     interfaces = {name.replace(" ", "").lower(): name for name in device.routed}
-    for line in coverage.lines:
-        for clause in coverage.clauses(line):
-            routing.peers.update(peer_addresses(clause))
+    for _, clause in coverage.all_clauses():
+        routing.peers.update(peer_addresses(clause))
     for clause, _ in coverage.unstored_statements():
         statement = str(clause)
         if route := _parse_route(clause, device.platform):

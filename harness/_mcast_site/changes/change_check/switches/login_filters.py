@@ -6,7 +6,6 @@ The other checks ignore the settings and access lists for logins, because they d
 from collections.abc import Iterator
 
 from _mcast_site.ingest.configs.base.classify import defined_names, login_filter, rule_for
-from _mcast_site.ingest.configs.base.line_coverage import Clause
 from _mcast_site.ingest.configs.base.line_rules import Effect
 from _mcast_site.ingest.configs.base.logins import (
     FULL_RIGHTS,
@@ -59,11 +58,11 @@ def _setting_findings(pair: DevicePair) -> Iterator[Unverified]:
 def _login_settings(configuration: Configuration) -> dict[LoginRole, dict[str, int]]:
     """Return the first line number of each login setting, by role."""
     settings: dict[LoginRole, dict[str, int]] = {role: {} for role in LoginRole}
-    for number, clause in _numbered_clauses(configuration):
+    for line, clause in configuration.coverage.all_clauses():
         setting = login_setting(clause)
         if setting is not None:
             role, key = setting
-            settings[role].setdefault(key, number)
+            settings[role].setdefault(key, line.number)
     return settings
 
 
@@ -92,18 +91,18 @@ def _rights_findings(pair: DevicePair) -> Iterator[Unverified]:
 def _rights(configuration: Configuration) -> dict[str, dict[str, int]]:
     """Return the line number of each privilege level, role or login class, by account."""
     rights: dict[str, dict[str, int]] = {}
-    for number, clause in _numbered_clauses(configuration):
+    for line, clause in configuration.coverage.all_clauses():
         assignment = account_rights(clause)
         if assignment is not None:
             account, right = assignment
-            rights.setdefault(account, {})[right] = number
+            rights.setdefault(account, {})[right] = line.number
     return rights
 
 
 def _classes(configuration: Configuration) -> frozenset[str]:
     """Return the login classes that Junos predefines or the configuration defines."""
     classes = set(PREDEFINED_CLASSES)
-    for _, clause in _numbered_clauses(configuration):
+    for _, clause in configuration.coverage.all_clauses():
         classes.add(defined_class(clause))
     return frozenset(classes)
 
@@ -132,7 +131,7 @@ def _filter_findings(pair: DevicePair) -> Iterator[Unverified]:
 def _login_filters(configuration: Configuration) -> set[str]:
     """Return the names of the access lists that restrict logins."""
     names: set[str] = set()
-    for _, clause in _numbered_clauses(configuration):
+    for _, clause in configuration.coverage.all_clauses():
         name = login_filter(clause)
         if name:
             names.add(name)
@@ -142,21 +141,13 @@ def _login_filters(configuration: Configuration) -> set[str]:
 def _entries(configuration: Configuration, name: str) -> dict[int, str]:
     """Return the action of each entry of an access list, "permit" or "deny", by line number."""
     entries = {}
-    for number, clause in _numbered_clauses(configuration):
+    for line, clause in configuration.coverage.all_clauses():
         if name not in defined_names(clause):
             continue
         rule = rule_for(clause)
         if rule is not None and rule.effect in _ACTIONS:
-            entries[number] = _ACTIONS[rule.effect]
+            entries[line.number] = _ACTIONS[rule.effect]
     return entries
-
-
-def _numbered_clauses(configuration: Configuration) -> Iterator[tuple[int, Clause]]:
-    """Yield each statement of a configuration with its line number."""
-    coverage = configuration.coverage
-    for line in coverage.lines:
-        for clause in coverage.clauses(line):
-            yield line.number, clause
 
 
 def _finding(configuration: Configuration, number: int, change: str, reason: str = _REASON) -> Unverified:

@@ -143,8 +143,7 @@ def is_multicast_change(change: SettingChange) -> bool:
     if not change.setting.is_stored:
         return False
     clause = change.setting.clause
-    outermost_block = clause.context[0] if clause.context else ""
-    return bool(_SYNTAX.match(clause.text) or _SYNTAX.match(outermost_block))
+    return bool(_SYNTAX.match(clause.text) or _SYNTAX.match(clause.outermost_block))
 
 
 def multicast_findings(switch: SwitchChange) -> Iterator[Unverified | Assumption]:

@@ -38,12 +38,11 @@ class RetiredNetworks:
         """The blocks of the DHCP pools whose only subnets are retired."""
         coverage = self._switch.pair.old.coverage
         is_retired: dict[tuple[str, ...], bool] = {}
-        for line in coverage.lines:
-            for clause in coverage.clauses(line):
-                if is_pool_subnet(clause):
-                    is_retired[clause.context] = is_retired.get(clause.context, True) and self._names_subnet(
-                        clause
-                    )
+        for _, clause in coverage.all_clauses():
+            if is_pool_subnet(clause):
+                is_retired[clause.context] = is_retired.get(clause.context, True) and self._names_subnet(
+                    clause
+                )
         return {context for context in is_retired if is_retired[context]}
 
     @cached_property

@@ -78,8 +78,7 @@ def _unstored_lines_by_menu(switch: SwitchChange) -> dict[str, list[SettingChang
 
 
 def _menu(change: SettingChange) -> str:
-    context = change.setting.clause.context
-    return context[0].removeprefix("/") if context else ""
+    return change.setting.clause.outermost_block.removeprefix("/")
 
 
 def _invalidated_rules(switch: SwitchChange) -> Iterator[Finding]:

@@ -33,12 +33,12 @@ def _property_key(change: SettingChange) -> Hashable:
     identity = _IDENTITY.search(clause.context[-1])
     if identity is None:
         return None
-    return _menu(clause), identity[0], clause.text, is_negated(clause)
+    return clause.outermost_block, identity[0], clause.text, is_negated(clause)
 
 
 def is_firewall_rule(clause: Clause) -> bool:
     """Return whether a property belongs to a NAT or mangle rule, whose position matters."""
-    return _RULE_MENU.fullmatch(_menu(clause)) is not None
+    return _RULE_MENU.fullmatch(clause.outermost_block) is not None
 
 
 def list_name(coverage: LineCoverage, setting: ConfigSetting) -> str | None:
@@ -46,7 +46,7 @@ def list_name(coverage: LineCoverage, setting: ConfigSetting) -> str | None:
 
     Return None for any other setting, and for a list that consists of other lists.
     """
-    if not _LIST_MENU.fullmatch(_menu(setting.clause)):
+    if not _LIST_MENU.fullmatch(setting.clause.outermost_block):
         return None
     values = {}
     for clause in coverage.clauses(setting.line):
@@ -66,11 +66,7 @@ def list_users(configuration: Configuration, name: str) -> Iterator[tuple[Clause
         key, _, value = clause.text.partition("=")
         mentioned_names = value.replace("!", "").split(",")
         is_reference = name in mentioned_names and key not in _DEFINING_KEYS
-        is_modelled = _menu(clause).startswith(("/interface bridge port", "/interface bridge vlan"))
+        is_modelled = clause.outermost_block.startswith(("/interface bridge port", "/interface bridge vlan"))
         if is_reference and not is_modelled:
             is_excluded = value.startswith("!")
             yield clause, is_excluded
-
-
-def _menu(clause: Clause) -> str:
-    return clause.context[0] if clause.context else ""

@@ -46,7 +46,7 @@ class RouterOsScripts:
         # The properties of each script and scheduler item, by the context that its statements share.
         self._items: dict[tuple[str, ...], dict[str, str]] = {}
         for clause, _ in configuration.coverage.unstored_statements():
-            if clause.context and clause.context[0] in _CODE_PROPERTY:
+            if clause.outermost_block in _CODE_PROPERTY:
                 key, _, value = clause.text.partition("=")
                 properties = self._items.setdefault(clause.context, {})
                 properties[key] = value

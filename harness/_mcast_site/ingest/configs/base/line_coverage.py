@@ -62,6 +62,11 @@ class Clause:
     context: tuple[str, ...]
     text: str
 
+    @property
+    def outermost_block(self) -> str:
+        """The header of the outermost block, such as a RouterOS menu. It is empty outside any block."""
+        return self.context[0] if self.context else ""
+
     def __str__(self) -> str:
         return " ".join((*self.context, self.text))
 
@@ -155,6 +160,12 @@ class LineCoverage:
     def clauses(self, line: Line) -> tuple[Clause, ...]:
         """Return the settings that were recorded for a line."""
         return tuple(self._clauses.get(line.number, ()))
+
+    def all_clauses(self) -> Iterator[tuple[Line, Clause]]:
+        """Yield the recorded settings of all lines, each with its line."""
+        for line in self.lines:
+            for clause in self.clauses(line):
+                yield line, clause
 
     def set_stored(self, line: Line, clause: Clause, *, is_stored: bool) -> None:
         """Record whether the device model contains the whole effect of one setting of a line."""

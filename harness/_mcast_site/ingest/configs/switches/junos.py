@@ -72,27 +72,26 @@ def _record_subjects(
     device: Device, coverage: LineCoverage, names: VlanIndex, ranges: dict[str, list[str]]
 ) -> None:
     """Record which port or VLAN each line configures. ``ranges`` maps interface ranges to their ports."""
-    for line in coverage.lines:
-        for clause in coverage.clauses(line):
-            match clause.text.split():
-                case ["interfaces", name, "unit", unit, *_] if f"{name}.{unit}" in device.routed:
-                    coverage.about(line, device.routed[f"{name}.{unit}"].subject)
-                case ["interfaces", "interface-range", name, *_]:
-                    coverage.about(line, *ranges.get(name, ()))
-                case ["interfaces", name, *_]:
-                    coverage.about(line, name)
-                case ["vlans" | "bridge-domains", name, *_] | [
-                    "protocols",
-                    "igmp-snooping" | "mld-snooping",
-                    "vlan",
-                    name,
-                    *_,
-                ]:
-                    coverage.about(line, *map(vlan_subject, names.of(name) or ()))
-                case ["protocols", "stp" | "rstp" | "mstp" | "vstp" | "dot1x", *rest]:
-                    listed = [port for word in rest for port in ranges.get(word, (word,))]
-                    ports = (word.partition(".")[0] for word in listed)
-                    coverage.about(line, *filter(_PORT.fullmatch, ports))
+    for line, clause in coverage.all_clauses():
+        match clause.text.split():
+            case ["interfaces", name, "unit", unit, *_] if f"{name}.{unit}" in device.routed:
+                coverage.about(line, device.routed[f"{name}.{unit}"].subject)
+            case ["interfaces", "interface-range", name, *_]:
+                coverage.about(line, *ranges.get(name, ()))
+            case ["interfaces", name, *_]:
+                coverage.about(line, name)
+            case ["vlans" | "bridge-domains", name, *_] | [
+                "protocols",
+                "igmp-snooping" | "mld-snooping",
+                "vlan",
+                name,
+                *_,
+            ]:
+                coverage.about(line, *map(vlan_subject, names.of(name) or ()))
+            case ["protocols", "stp" | "rstp" | "mstp" | "vstp" | "dot1x", *rest]:
+                listed = [port for word in rest for port in ranges.get(word, (word,))]
+                ports = (word.partition(".")[0] for word in listed)
+                coverage.about(line, *filter(_PORT.fullmatch, ports))
 
 
 def _mark_lost_units(device: Device, coverage: LineCoverage) -> None:
@@ -100,12 +99,11 @@ def _mark_lost_units(device: Device, coverage: LineCoverage) -> None:
 
     The model contains the routed units, and unit 0 of each switch port.
     """
-    for line in coverage.lines:
-        for clause in coverage.clauses(line):
-            unit = _UNIT_REFERENCE.fullmatch(clause.text)
-            routed = device.routed.get(unit["gateway"] or unit["member"]) if unit else None
-            if unit and (routed is None or (unit["gateway"] and routed.vlan is None)):
-                coverage.set_stored(line, clause, is_stored=False)
+    for line, clause in coverage.all_clauses():
+        unit = _UNIT_REFERENCE.fullmatch(clause.text)
+        routed = device.routed.get(unit["gateway"] or unit["member"]) if unit else None
+        if unit and (routed is None or (unit["gateway"] and routed.vlan is None)):
+            coverage.set_stored(line, clause, is_stored=False)
 
 
 _ETHERNET = 14
