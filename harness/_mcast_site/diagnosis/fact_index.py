@@ -257,10 +257,9 @@ class FactIndex:
     @property
     def queriers_anywhere(self) -> tuple[QuerierSeen, ...]:
         """The queriers in any VLAN that have a non-zero address and use the same IP version as the probes."""
-        found = self.all(QuerierSeen)
         return tuple(
             querier
-            for querier in found
+            for querier in self.all(QuerierSeen)
             if querier.family is self.family and not is_unspecified_address(querier.address)
         )
 
@@ -297,10 +296,9 @@ class FactIndex:
     @property
     def missing_queriers(self) -> tuple[NoQuerier, ...]:
         """The facts that report a missing querier for the IP version that the probes use."""
-        found = self.all(NoQuerier)
         return tuple(
             absence
-            for absence in found
+            for absence in self.all(NoQuerier)
             if absence.family is self.family and self.may_be_cluster_vlan(absence.vlan)
         )
 
@@ -321,10 +319,9 @@ class FactIndex:
     @property
     def snooping_switches(self) -> tuple[Snooping, ...]:
         """The switches that have snooping enabled for the IP version that the probes use."""
-        found = self.all(Snooping)
         return tuple(
             switch
-            for switch in found
+            for switch in self.all(Snooping)
             if switch.on and switch.family is self.family and self.may_be_cluster_vlan(switch.vlan)
         )
 

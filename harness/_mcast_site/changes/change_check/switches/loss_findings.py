@@ -188,9 +188,7 @@ def _vlan_traits(configuration: Configuration, number: int) -> set[object]:
 def _port_cause(switch: SwitchChange, name: str, vlans: Sequence[int]) -> tuple[str, list[SettingChange]]:
     """Return a description of the change to a port, and the lines that make the change."""
     before = switch.old_ports[name]
-    new_port = switch.new_ports.get(name)
-    if new_port is None:
-        new_port = Port(name=name, is_down=True)
+    new_port = switch.new_ports.get(name, Port(name=name, is_down=True))
     after = switch.new_lag_or_port(new_port)  # A port that joins a LAG gets the LAG's settings.
 
     changes: list[SettingChange] = []
@@ -290,9 +288,7 @@ def address_cause(
         cause = _Cause(f"loses the address {address}", keys=("address",))
 
     new_versions = [] if after is None else [after]
-    changes = switch.lines_setting([before], new_versions, cause.keys)
-    if not changes:
-        changes = switch.lines_about(before.subject)
+    changes = switch.lines_setting([before], new_versions, cause.keys) or switch.lines_about(before.subject)
     return f"{before.name} on {switch.name} {cause.effect}", changes
 
 

@@ -83,9 +83,7 @@ def _conflicts(switch: SwitchChange, other_addresses: Collection[str]) -> Iterat
         overlaps = any(_overlaps(after, interface) for interface in switch.new_addresses.values())
         diverted_route = _diverted_route(routes, after)
 
-        changes = switch.lines_setting([], [after], ("address",))
-        if not changes:
-            changes = switch.lines_about(after.subject)
+        changes = switch.lines_setting([], [after], ("address",)) or switch.lines_about(after.subject)
         if overlaps or is_duplicate:
             reason = f"the address of {after.name} conflicts with an address or subnet in use"
             for finding in switch.unverified(changes, reason):

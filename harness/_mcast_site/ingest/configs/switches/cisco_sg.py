@@ -56,16 +56,9 @@ def _read(coverage: LineCoverage, device: Device) -> None:
             groups, filters=filters and (is_excerpt or groups.snooping.state is State.ENABLED)
         )
     for vlan, querier in device.querier.vlans.items():
-        interval = next(
-            (
-                interface.settings.get("igmp_interval")
-                for interface in device.routed.values()
-                if interface.vlan == vlan
-            ),
-            None,
-        )
-        if interval is not None:
-            querier.settings.setdefault("interval", interval)
+        svis = device.svis(vlan)
+        if svis and "igmp_interval" in svis[0].settings:
+            querier.settings.setdefault("interval", svis[0].settings["igmp_interval"])
 
 
 def _skip_header(coverage: LineCoverage) -> None:

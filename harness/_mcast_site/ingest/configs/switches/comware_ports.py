@@ -45,7 +45,7 @@ def parse_interface_name(words: Sequence[str]) -> str:
 
     The name may contain a space, as in ``gigabitethernet 1/0/1``.
     """
-    return "".join(words[:2]) if len(words) > 1 and words[1][:1].isdigit() else "".join(words[:1])
+    return "".join(words[: _taken(words)])
 
 
 def parse_interface_list(words: Sequence[str]) -> list[str] | None:
