@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from .devices import Bridge, Device, Port
+from .devices import STANDARD_MTU, Bridge, Device, Port
 from .host_settings.mtus import MtuResolver
 from .hosts import OVS_INTERNAL, HostInterface
 from .vlan_ranges import MAX_VLAN_ID
@@ -173,6 +173,11 @@ class FrameTracer:
         is_unrestricted = is_ovs and port.allowed == str(port.native)
         allowed = _ALL_VLANS if is_unrestricted else port.allowed
         return port.native or (0 if is_ovs and _carries(None, allowed, 0) else None), allowed
+
+
+def inherited_mtu(device: Device, name: str) -> int:
+    """Return the MTU of an interface, which follows its bond or its lower interfaces unless it is set."""
+    return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
 
 
 def _carries(untagged: int | None, allowed: str, vlan: int | None) -> bool:

@@ -15,22 +15,14 @@ from _mcast_site.ingest.configs.read import Configuration, read
 from _mcast_site.ingest.draft.hosts.uplinks import is_host, uplink
 from _mcast_site.ingest.host_inputs import network_files
 from _mcast_site.ingest.load import Site
+from _mcast_site.model.attachments import inherited_mtu
 from _mcast_site.model.changes import HostCommands, ManualEdit
 from _mcast_site.model.devices import STANDARD_MTU
 from _mcast_site.model.host_settings.tools import Tool
 from ..needs.running_state import failed_profiles, recorded_interfaces
 from . import network_edits as edits
 from .files import NoPatchError, PlannedFiles, unknown_lines
-from .network_settings import (
-    DHCP,
-    PRESENT,
-    Argv,
-    Key,
-    Settings,
-    editable_settings,
-    inherited_mtu,
-    wanted_settings,
-)
+from .network_settings import DHCP, PRESENT, Argv, Key, Settings, editable_settings, wanted_settings
 
 _Proposals = Callable[[str], Iterable[str]]
 """A function that takes the text of a file, and returns edited versions of it."""

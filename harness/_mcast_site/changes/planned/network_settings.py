@@ -6,8 +6,7 @@ from typing import NamedTuple
 
 from _mcast.text import join_names
 from _mcast_site.ingest.configs.linux.bonds import bond_mode
-from _mcast_site.model.attachments import FrameTracer
-from _mcast_site.model.devices import STANDARD_MTU, Device, Port
+from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.host_settings.defaults import KERNEL_DEFAULTS
 from _mcast_site.model.host_settings.interfaces import bond_options, bridge_options
 from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_kernel_command
@@ -99,11 +98,6 @@ def describe_settings(changed: Settings, host: str) -> str:
     for (title, value), names in interfaces.items():
         clauses.append(f"set the {title} of {join_names(sorted(names))} on {host} to {value}")
     return ", and ".join(clauses)
-
-
-def inherited_mtu(device: Device, name: str) -> int:
-    """Return the MTU of an interface, which follows its bond or its lower interfaces unless it is set."""
-    return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
 
 
 def _link_options(commands: Iterable[Argv]) -> Settings:

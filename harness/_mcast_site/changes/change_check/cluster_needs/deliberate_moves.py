@@ -184,8 +184,7 @@ class DeliberateMoves:
         reconnected = self._reconnected_hosts()
         lines: set[tuple[str, int]] = set()
         for card, cable in self._old.cables.items():
-            is_port_known = bool(cable.port) and not cable.is_guess
-            if card.host not in reconnected or not is_port_known:
+            if card.host not in reconnected or not cable.is_known:
                 continue
             old_switch = self._old.switches.get(cable.switch)
             new_switch = self._new.switches.get(cable.switch)
@@ -454,8 +453,7 @@ class DeliberateMoves:
         node = self._old.hosts.get(node_name)
         if node is None:
             return self._affected_behind_port(loss)
-        ip_text, _, _ = loss.address.partition("/")
-        ip = parse_address(ip_text)
+        ip = parse_address(loss.address.partition("/")[0])
         if ip is None:
             return []
         address = node.find(ip)
@@ -479,8 +477,7 @@ class DeliberateMoves:
         if (switch := self._old.switches.get(loss.device)) is None:
             return
         for card, cable in self._old.cables.items():
-            is_port_known = bool(cable.port) and not cable.is_guess
-            if not is_port_known or card.host not in self._old.running:
+            if not cable.is_known or card.host not in self._old.running:
                 continue
             if cable.switch == switch.name and switch.group(cable.port).name == loss.port:
                 yield card

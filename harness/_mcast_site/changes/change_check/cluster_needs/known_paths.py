@@ -20,8 +20,7 @@ def with_known_paths(inventory: Inventory, needs: NeedsCheck, new_site: Site) ->
     state = needs.new
     card_ports = set()
     for card, cable in state.cables.items():
-        is_known = bool(cable.port) and not cable.is_guess and cable.switch in state.switches
-        if is_known and card.host in state.running:
+        if cable.is_known and cable.switch in state.switches and card.host in state.running:
             card_ports.add((cable.switch, state.switches[cable.switch].group(cable.port).name))
     gateways: set[str] = set()
     for gateway in node_gateways(state):

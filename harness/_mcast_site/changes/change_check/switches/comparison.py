@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network
+from itertools import permutations
 
 from _mcast.assumptions import AssumptionCode
 from _mcast_site.ingest.configs.read import Configuration
@@ -214,10 +215,7 @@ def _link_ports(draft: Draft) -> dict[str, set[End]]:
     """Return the known ports that lead from one device to another, by the names of the two devices."""
     ports: dict[str, set[End]] = {}
     for link in draft.links:
-        first, second = link.ends
-        for near_end, far_end in ((first, second), (second, first)):
-            switch, port = near_end
-            neighbour, _ = far_end
+        for (switch, port), (neighbour, _) in permutations(link.ends):
             ports_to_neighbour = ports.setdefault(f"{switch} {neighbour}", set())
             if port:
                 ports_to_neighbour.add((switch, port))

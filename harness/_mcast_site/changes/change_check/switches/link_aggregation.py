@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import permutations
 
 from _mcast_site.ingest.configs.base.classify import is_negated
 from _mcast_site.ingest.configs.read import Configuration
@@ -171,9 +172,7 @@ class LagChanges:
     def _directed_links(self) -> Iterator[tuple[End, End]]:
         """Yield the near and the far end of each link, once for each direction."""
         for link in self._inventory.cluster.links:
-            first, second = link.ends
-            yield first, second
-            yield second, first
+            yield from permutations(link.ends, 2)
 
     # --- the MTU of an MLAG ---------------------------------------------------------------------------------
 

@@ -208,14 +208,8 @@ def _only_adds_ports(old_list: object, new_list: object) -> bool:
 def _listed_ports(text: str) -> set[str]:
     """Return the ports of a list such as ``1/1/1-4, lag 3``. An item that is not a range is one port."""
     ports: set[str] = set()
-    if not text:
-        return ports
-    for item in text.split(", "):
-        expanded = parse_port_list(item)
-        if expanded:
-            ports.update(expanded)
-        else:
-            ports.add(item)
+    for item in text.split(", ") if text else ():
+        ports.update(parse_port_list(item) or [item])
     return ports
 
 

@@ -145,10 +145,9 @@ def find_minor_unicast_loss(case: FactIndex) -> RuleFinding | None:
 
 
 def _lossy_unicast(case: FactIndex) -> list[ProbeFigures]:
-    figures = case.all(ProbeFigures)
     return [
         result
-        for result in figures
+        for result in case.all(ProbeFigures)
         if result.cast is AnswerCast.UNICAST and result.received and result.loss >= NEGLIGIBLE_LOSS
     ]
 
@@ -525,10 +524,9 @@ def find_multicast_without_unicast(case: FactIndex) -> RuleFinding | None:
 
 
 def _no_unicast(case: FactIndex) -> list[ProbeFigures]:
-    figures = case.all(ProbeFigures)
     return [
         result
-        for result in figures
+        for result in case.all(ProbeFigures)
         if result.cast is AnswerCast.UNICAST and result.sent and not result.received
     ]
 

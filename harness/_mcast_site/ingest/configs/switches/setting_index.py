@@ -44,7 +44,7 @@ class Setting:
 
         The value is an empty string for a top-level statement.
         """
-        return self.clause.context[0] if self.clause.context else ""
+        return self.clause.outermost_block
 
 
 class SettingIndex:

@@ -15,8 +15,8 @@ from itertools import count
 from _mcast.net.addresses import try_parse
 from _mcast_site.ingest.configs.pasted import with_host
 from _mcast_site.ingest.configs.read import Configuration
-from _mcast_site.model.attachments import FrameTracer
-from _mcast_site.model.devices import STANDARD_MTU, Bridge, Device, Port
+from _mcast_site.model.attachments import inherited_mtu
+from _mcast_site.model.devices import Bridge, Device, Port
 from _mcast_site.model.hosts import TUNNELS
 
 _WORDS = re.compile(r"[^A-Za-z0-9-]+")
@@ -46,8 +46,7 @@ class Uplink:
 
     def mtu_of(self, name: str) -> int:
         """Return the MTU of one of the host's interfaces."""
-        device = self.host.device
-        return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
+        return inherited_mtu(self.host.device, name)
 
 
 def uplink(

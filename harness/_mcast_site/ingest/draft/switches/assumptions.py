@@ -348,9 +348,7 @@ def _rank(coverage: LineCoverage, line: Line) -> int:
 
     The order matters because a summary shows only the first line for each reason.
     """
-    is_in_interface = any(
-        "".join(clause.context[:1]).startswith("interface") for clause in coverage.clauses(line)
-    )
+    is_in_interface = any(clause.outermost_block.startswith("interface") for clause in coverage.clauses(line))
     return 0 if is_in_interface else 1 if coverage.subjects(line) else 2
 
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from _mcast.scenario import profiles
 from _mcast_site.ingest.configs.read import PLATFORMS
-from _mcast_site.model.devices import Device, Feature, Groups, RoutedInterface, Settings, State, Value
+from _mcast_site.model.devices import Device, Feature, Groups, RoutedInterface, Settings, State
 from ..model import ScenarioValue
 from .static_ports import NO_NEIGHBOURS, Neighbours, per_port_settings
 
@@ -162,8 +162,4 @@ def _address(device: Device, vlan: int | None) -> str:
 
 
 def _settings(settings: Settings, names: Mapping[str, str]) -> dict[str, ScenarioValue]:
-    return {key: _seconds(settings[name]) for name, key in names.items() if name in settings}
-
-
-def _seconds(value: Value) -> str:
-    return f"{value}s"
+    return {key: f"{settings[name]}s" for name, key in names.items() if name in settings}

@@ -70,7 +70,8 @@ def _ios(context: ParseContext) -> None:
             vlan = match["vlan"]
             context.at(line)
         elif match := _IOS_SENTENCE.match(line.text):
-            _state(context, line, family, "" if match["globally"] else vlan, on=match["on"] == "enabled")
+            scope = "" if match["globally"] else vlan
+            context.add(line, Snooping, family=family, on=match["on"] == "enabled", vlan=scope)
         elif re.match(r"^\s*IGMP snooping .* on this Vlan$", line.text):
             context.at(line)
         elif match := _PAIR.match(line.text):
@@ -83,7 +84,7 @@ def _field(context: ParseContext, line: Line, family: Family, vlan: str, match: 
     """Record a field of the snooping status. An unknown field remains unrecognised."""
     key, value = match["key"], match["value"].lower()
     if re.fullmatch(r"(?:IGMP|MLD) snooping(?: Oper State)?", key):
-        _state(context, line, family, vlan, on=value.startswith("enabled"))
+        context.add(line, Snooping, family=family, on=value.startswith("enabled"), vlan=vlan)
     elif key == "Flooding traffic to VLAN" and value in {"true", "false"}:
         _name(context, family, "(Arista EOS)")
         last = context.facts[-1] if context.facts else None
@@ -93,10 +94,6 @@ def _field(context: ParseContext, line: Line, family: Family, vlan: str, match: 
         context.report(line, "the switch has rejected a membership because of its group limit")
     elif _OTHER_FIELDS.search(key):
         context.at(line)
-
-
-def _state(context: ParseContext, line: Line, family: Family, vlan: str, *, on: bool) -> None:
-    context.add(line, Snooping, family=family, on=on, vlan=vlan)
 
 
 _QUERIER_HEAD = r"^\s*Vlan\s+IP Address\s+(?:IGMP |MLD )?Version\s"

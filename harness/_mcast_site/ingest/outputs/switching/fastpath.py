@@ -75,10 +75,9 @@ def _settings(context: ParseContext) -> None:
         _global(context, values)
     elif "vlan id" in values and "igmp snooping admin mode" in values:
         state, line = values["igmp snooping admin mode"]
-        age = values.text("group membership interval (secs)")
-        _add(
-            context, line, values["vlan id"][0], on=state.startswith("Enable"), membership_s=parse_float(age)
-        )
+        age_s = parse_float(values.text("group membership interval (secs)"))
+        on, vlan = state.startswith("Enable"), values.text("vlan id")
+        context.add(line, Snooping, family=Family.IGMP, on=on, vlan=vlan, membership_s=age_s)
     elif "igmp snooping querier mode" in values or "querier address" in values:
         _own_querier(context, values)
     else:
@@ -88,15 +87,9 @@ def _settings(context: ParseContext) -> None:
 def _global(context: ParseContext, values: Fields) -> None:
     vlans, line = values["vlans enabled for igmp snooping"]
     state, first = values.get("admin mode", ("Enable", line))
-    _add(context, first, "", on=state.startswith("Enable"))
+    context.add(first, Snooping, family=Family.IGMP, on=state.startswith("Enable"))
     for vlan in re.findall(r"\d{1,4}", vlans) if state.startswith("Enable") else ():
-        _add(context, line, vlan, on=True)
-
-
-def _add(
-    context: ParseContext, line: Line, vlan: str, *, on: bool, membership_s: float | None = None
-) -> None:
-    context.add(line, Snooping, family=Family.IGMP, on=on, vlan=vlan, membership_s=membership_s)
+        context.add(line, Snooping, family=Family.IGMP, on=True, vlan=vlan)
 
 
 def _own_querier(context: ParseContext, values: Fields) -> None:
