@@ -8,7 +8,7 @@ is taken from a host interface name, following the conventions of Linux, Debian 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
 
 from ..facts.canonical import parse_ip_address
@@ -106,3 +106,23 @@ def _names(facts: Iterable[Fact]) -> Iterator[str]:
             yield from fact.addresses
         elif isinstance(fact, ClusterSeen):
             yield from fact.members
+
+
+def without_internal_queriers(facts: Sequence[Fact]) -> tuple[Fact, ...]:
+    """Return the facts without the queriers of portless bridges, which cannot reach the cluster."""
+    internal = _portless_bridges(facts)
+    return tuple(
+        fact for fact in facts if not (isinstance(fact, Snooping) and fact.querier and fact.where in internal)
+    )
+
+
+def _portless_bridges(facts: Sequence[Fact]) -> set[str]:
+    """Return the labels of the bridges without ports, on hosts whose cluster interface is another one."""
+    interfaces = [fact for fact in facts if isinstance(fact, Interface)]
+    masters = {(interface.where, interface.master) for interface in interfaces}
+    bridges = {(found.where, found.name) for found in interfaces if found.kind == "bridge"} - masters
+    if not bridges:
+        return set()
+    in_use = {(address.where, address.interface) for address in cluster_host_addresses(facts)}
+    hosts = {host for host, _ in in_use}
+    return {f"{name} of {host}" for host, name in bridges - in_use if host in hosts}

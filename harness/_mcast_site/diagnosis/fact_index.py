@@ -33,11 +33,10 @@ from ..facts.patterns import (
 )
 from ..facts.probes import NothingHeard, PeerSilent
 from ..facts.snooping import Family, Members, NoQuerier, QuerierSeen, Snooping
-from .cluster_location import cluster_host_addresses, cluster_vlans, network_of
+from .cluster_location import cluster_host_addresses, cluster_vlans, network_of, without_internal_queriers
 from .incidents.current_state import lacks_nodes, latest_status
 from .incidents.inputs import find_timeline
 from .incidents.types import Timeline
-from .internal_bridges import without_internal_queriers
 from .removals import without_removed
 from .topics.corosync.link_peers import with_link_peers
 from .traffic import Traffic, find_traffic
