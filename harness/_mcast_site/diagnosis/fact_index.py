@@ -33,11 +33,10 @@ from ..facts.patterns import (
 )
 from ..facts.probes import NothingHeard, PeerSilent
 from ..facts.snooping import Family, Members, NoQuerier, QuerierSeen, Snooping
-from .cluster_location import cluster_host_addresses, cluster_vlans, network_of
+from .cluster_location import cluster_host_addresses, cluster_vlans, network_of, without_internal_queriers
 from .incidents.current_state import lacks_nodes, latest_status
 from .incidents.inputs import find_timeline
 from .incidents.types import Timeline
-from .internal_bridges import without_internal_queriers
 from .removals import without_removed
 from .topics.corosync.link_peers import with_link_peers
 from .traffic import Traffic, find_traffic
@@ -257,10 +256,9 @@ class FactIndex:
     @property
     def queriers_anywhere(self) -> tuple[QuerierSeen, ...]:
         """The queriers in any VLAN that have a non-zero address and use the same IP version as the probes."""
-        found = self.all(QuerierSeen)
         return tuple(
             querier
-            for querier in found
+            for querier in self.all(QuerierSeen)
             if querier.family is self.family and not is_unspecified_address(querier.address)
         )
 
@@ -297,10 +295,9 @@ class FactIndex:
     @property
     def missing_queriers(self) -> tuple[NoQuerier, ...]:
         """The facts that report a missing querier for the IP version that the probes use."""
-        found = self.all(NoQuerier)
         return tuple(
             absence
-            for absence in found
+            for absence in self.all(NoQuerier)
             if absence.family is self.family and self.may_be_cluster_vlan(absence.vlan)
         )
 
@@ -321,10 +318,9 @@ class FactIndex:
     @property
     def snooping_switches(self) -> tuple[Snooping, ...]:
         """The switches that have snooping enabled for the IP version that the probes use."""
-        found = self.all(Snooping)
         return tuple(
             switch
-            for switch in found
+            for switch in self.all(Snooping)
             if switch.on and switch.family is self.family and self.may_be_cluster_vlan(switch.vlan)
         )
 

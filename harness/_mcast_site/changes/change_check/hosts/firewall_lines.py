@@ -7,7 +7,6 @@ from functools import cached_property
 from pathlib import PurePath
 from typing import NamedTuple
 
-from _mcast.assumptions import Assumption
 from _mcast.config.cluster import ClusterConfig
 from _mcast.net.protocols.firewall.difference import DroppedTraffic, TableDifference, compare_tables
 from _mcast.net.protocols.firewall.packet_sets import TooComplexError
@@ -16,15 +15,15 @@ from _mcast.net.protocols.firewall.rules import Chain, FirewallRule, UnmodelledE
 from _mcast_site.ingest.draft.evidence import HostRules
 from _mcast_site.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device
 from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit
 from ..line_diff import Unverified
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, PossibleDrop
 from .corosync_ports import non_member_traffic
 from .unusual_sources import unusual_traffic
 
-_Finding = ConnectivityLoss | Unverified | Assumption
 _LineKey = tuple[Hashable, str, str]
 """The table of a line, its text, and the text of the rule that starts on it."""
 _UNKNOWN_EFFECT = "the rule may affect traffic that is not simulated"
@@ -130,7 +129,7 @@ def firewall_findings(
     has_cluster: bool,
     clusters: Sequence[ClusterConfig] = (),
     hosts: Sequence[Device] = (),
-) -> Iterator[_Finding]:
+) -> Iterator[Finding]:
     """Yield the changed lines of a firewall that drop more packets than before, or may do so.
 
     Traffic of working connections that is certainly dropped is a loss, even if the cluster does not use it.
@@ -192,10 +191,7 @@ def _culprit(place: Unverified) -> Culprit:
 
 
 def _by_tool(listings: Iterable[HostRules]) -> dict[Hashable, list[HostRules]]:
-    by_tool: dict[Hashable, list[HostRules]] = {}
-    for rules in listings:
-        by_tool.setdefault((rules.host, rules.tool, rules.is_legacy), []).append(rules)
-    return by_tool
+    return group_by(listings, lambda rules: (rules.host, rules.tool, rules.is_legacy))
 
 
 class _RulesetComparison:

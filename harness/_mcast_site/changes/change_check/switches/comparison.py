@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network
+from itertools import permutations
 
 from _mcast.assumptions import AssumptionCode
 from _mcast_site.ingest.configs.read import Configuration
@@ -14,6 +15,7 @@ from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.switch_settings.features import WHOLE_SWITCH
 from ..inventory import Inventory
 from ..line_diff import Unverified
+from ..losses import Finding
 from ..pairing import DevicePair
 from ..site import Deployment
 from .change import SwitchChange
@@ -22,7 +24,7 @@ from .fabric import End, addresses
 from .lag_count import lag_count_doubts
 from .link_aggregation import LagChanges
 from .login_filters import login_findings
-from .loss_findings import Finding, loss_findings
+from .loss_findings import loss_findings
 from .multicast_settings import multicast_findings
 from .port_delays import delay_findings
 from .port_settings import port_findings, spare_port_assumptions
@@ -213,10 +215,7 @@ def _link_ports(draft: Draft) -> dict[str, set[End]]:
     """Return the known ports that lead from one device to another, by the names of the two devices."""
     ports: dict[str, set[End]] = {}
     for link in draft.links:
-        first, second = link.ends
-        for near_end, far_end in ((first, second), (second, first)):
-            switch, port = near_end
-            neighbour, _ = far_end
+        for (switch, port), (neighbour, _) in permutations(link.ends):
             ports_to_neighbour = ports.setdefault(f"{switch} {neighbour}", set())
             if port:
                 ports_to_neighbour.add((switch, port))

@@ -4,24 +4,23 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from typing import NamedTuple
 
-from _mcast.assumptions import Assumption
 from _mcast.secrets import redact
 from _mcast_site.ingest.configs.read import Configuration
 from _mcast_site.ingest.draft.progress import quote
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Port, RoutedInterface, Vlan, vlan_subject
 from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import format_vlans
 from _mcast_site.model.vlan_ranges import vlans as listed_vlans
 from ..blame import Culprit
-from ..line_diff import SettingChange, Unverified
-from ..losses import ConnectivityLoss, PossibleLoss, PrunedVlans, ReplacedVlans
+from ..line_diff import SettingChange
+from ..losses import ConnectivityLoss, Finding, PossibleLoss, PrunedVlans, ReplacedVlans
 from .change import SwitchChange
 from .fabric import is_enabled
 from .multicast_settings import has_same_multicast
 from .reachability import Endpoint, Removal, RemovalOutcome
 
-Finding = ConnectivityLoss | Unverified | Assumption
 _VLAN_KEYS = ("mode", "vlan", "native", "vlans")
 _DOUBTS = {
     RemovalOutcome.UNKNOWN_HOSTS: (
@@ -56,10 +55,7 @@ class _Cause(NamedTuple):
 
 def loss_findings(removals: Iterable[Removal], switches: Mapping[str, SwitchChange]) -> Iterator[Finding]:
     """Yield one finding for each port, address or switch that a change removes VLANs from."""
-    grouped: dict[_GroupKey, list[Removal]] = {}
-    for removal in removals:
-        key = _GroupKey(removal.switch, removal.port, removal.address, removal.outcome)
-        grouped.setdefault(key, []).append(removal)
+    grouped = group_by(removals, lambda each: _GroupKey(each.switch, each.port, each.address, each.outcome))
 
     yield from _removed_switches(grouped, switches)
     for key, group in grouped.items():
@@ -192,9 +188,7 @@ def _vlan_traits(configuration: Configuration, number: int) -> set[object]:
 def _port_cause(switch: SwitchChange, name: str, vlans: Sequence[int]) -> tuple[str, list[SettingChange]]:
     """Return a description of the change to a port, and the lines that make the change."""
     before = switch.old_ports[name]
-    new_port = switch.new_ports.get(name)
-    if new_port is None:
-        new_port = Port(name=name, is_down=True)
+    new_port = switch.new_ports.get(name, Port(name=name, is_down=True))
     after = switch.new_lag_or_port(new_port)  # A port that joins a LAG gets the LAG's settings.
 
     changes: list[SettingChange] = []
@@ -294,9 +288,7 @@ def address_cause(
         cause = _Cause(f"loses the address {address}", keys=("address",))
 
     new_versions = [] if after is None else [after]
-    changes = switch.lines_setting([before], new_versions, cause.keys)
-    if not changes:
-        changes = switch.lines_about(before.subject)
+    changes = switch.lines_setting([before], new_versions, cause.keys) or switch.lines_about(before.subject)
     return f"{before.name} on {switch.name} {cause.effect}", changes
 
 

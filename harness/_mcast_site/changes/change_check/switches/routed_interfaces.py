@@ -15,11 +15,11 @@ from _mcast_site.model.devices import STANDARD_MTU, Device, InterfaceKind, Route
 from _mcast_site.model.names import is_management_port
 from _mcast_site.model.port_index import switched_vlan, untagged_vlan
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, Finding
 from .access_lists import stricter_lists
 from .change import SwitchChange
 from .fabric import JUMBO, is_enabled
-from .loss_findings import Finding, address_cause
+from .loss_findings import address_cause
 from .port_settings import lost_enabling
 from .routes import StaticRoutes, tunnel_sources
 
@@ -83,9 +83,7 @@ def _conflicts(switch: SwitchChange, other_addresses: Collection[str]) -> Iterat
         overlaps = any(_overlaps(after, interface) for interface in switch.new_addresses.values())
         diverted_route = _diverted_route(routes, after)
 
-        changes = switch.lines_setting([], [after], ("address",))
-        if not changes:
-            changes = switch.lines_about(after.subject)
+        changes = switch.lines_setting([], [after], ("address",)) or switch.lines_about(after.subject)
         if overlaps or is_duplicate:
             reason = f"the address of {after.name} conflicts with an address or subnet in use"
             for finding in switch.unverified(changes, reason):

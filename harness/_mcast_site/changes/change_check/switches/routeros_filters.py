@@ -25,9 +25,8 @@ from _mcast_site.ingest.configs.switches.routeros_lists import InterfaceLists
 from _mcast_site.ingest.configs.switches.routeros_tables import MenuTables, tables
 from _mcast_site.model.devices import Device
 from ..line_diff import SettingChange
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss, Finding, PossibleDrop
 from .change import SwitchChange
-from .loss_findings import Finding
 from .routeros_items import list_users
 
 _TO_DEVICE = NameCondition(field=Field.OUT_INTERFACE, names=("",))
@@ -79,8 +78,7 @@ def _unstored_lines_by_menu(switch: SwitchChange) -> dict[str, list[SettingChang
 
 
 def _menu(change: SettingChange) -> str:
-    context = change.setting.clause.context
-    return context[0].removeprefix("/") if context else ""
+    return change.setting.clause.outermost_block.removeprefix("/")
 
 
 def _invalidated_rules(switch: SwitchChange) -> Iterator[Finding]:
