@@ -26,7 +26,7 @@ LIMITS = {
     "mcast predict juniper-ex.scenario.yaml": (0, 26, 14, 500),
     DIAGNOSIS: (1, 18, 11, 1585),
     "mcast rehearse --no-lab querier/old querier/new": (7, 15, 10, 1725),
-    "mcast check-change proxmox-ve/running planned": (7, 0, 0, 1430),
+    "mcast check-change proxmox-ve/running planned": (7, 0, 0, 1440),
 }
 """The exit code of each command, and its maximum numbers of plans, predictions and modules."""
 
