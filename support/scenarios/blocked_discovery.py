@@ -51,10 +51,10 @@ def _switched(switch, receiver="", **timing):
     return _scenario(f"{{switches: {{a: {{{switch}}}}}, nodes: {{{nodes}}}}}", **timing)
 
 
-def beside_rings(*, are_stalled, tool="native"):
-    """Return a scenario in which n1 and n2 each belong to a ring whose own messages are below the limit."""
+def beside_rings(limit, *, are_stalled, tool="native"):
+    """Return a scenario in which n1 and n2 each belong to a ring, and send two messages per second."""
     return _scenario(
-        f"{{switches: {{a: {{{_UNMANAGED}, storm_control: 4/s}}}}, nodes: {{n: {{count: 4, on: a}}}}}}",
+        f"{{switches: {{a: {{{_UNMANAGED}, storm_control: {limit}/s}}}}, nodes: {{n: {{count: 4, on: a}}}}}}",
         other=_RINGS.replace("udp", f"udp, tool: {tool}"),
         steps=_DEAF_PEERS if are_stalled else "",
         start_s=10.37,

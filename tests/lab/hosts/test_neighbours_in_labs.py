@@ -149,9 +149,9 @@ def test_unicast_is_lost_if_a_device_drops_neighbour_discovery(request, tmp_path
 
 @pytest.mark.usefixtures("kernel")
 @pytest.mark.skipif(not shutil.which("corosync"), reason="apt-get install corosync")
-@pytest.mark.parametrize(("are_stalled", "status"), [(True, Status.FAILED), (False, Status.PASSED)])
-def test_retransmissions_of_a_stalled_ring_displace_neighbour_discovery(tmp_path, are_stalled, status):
-    text = beside_rings(are_stalled=are_stalled, tool="system")
+@pytest.mark.parametrize(("limit", "status"), [(4, Status.FAILED), (12, Status.PASSED)])
+def test_protocol_packets_of_a_ring_displace_neighbour_discovery(tmp_path, limit, status):
+    text = beside_rings(limit, are_stalled=False, tool="system")
 
     assert run_scenario(write(tmp_path, text), backend="virtual", folder=tmp_path).status is status
 

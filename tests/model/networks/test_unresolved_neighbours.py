@@ -131,10 +131,11 @@ def test_pass_remains_if_the_neighbour_is_resolved(tmp_path, name):
     assert predict_first(tmp_path, WORKING[name]).status is PASSED
 
 
-@pytest.mark.parametrize(("are_stalled", "status"), [(True, UNKNOWN), (False, PASSED)])
-def test_retransmissions_of_a_stalled_ring_count_against_a_rate_limit(tmp_path, are_stalled, status):
-    """With the installed corosync, Linux loses the unicast beside the stalled rings."""
-    assert predict_first(tmp_path, beside_rings(are_stalled=are_stalled)).status is status
+@pytest.mark.parametrize(
+    ("limit", "are_stalled", "status"), [(4, False, UNKNOWN), (12, False, PASSED), (12, True, UNKNOWN)]
+)
+def test_protocol_packets_of_a_ring_count_against_a_rate_limit(tmp_path, limit, are_stalled, status):
+    assert predict_first(tmp_path, beside_rings(limit, are_stalled=are_stalled)).status is status
 
 
 def test_cluster_needs_neighbour_discovery(tmp_path):

@@ -9,6 +9,8 @@ from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.plan.types.model import Cast, End, Plan, PlanStream
 from _mcast.plan.types.overlays import HEADERS
+lazy from _mcast.net.protocols.totem.config import TotemConfig
+lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from . import rules
 from .model import Hop
 from .path import path_between
@@ -37,7 +39,7 @@ def trace_single_packet(case: TracedDatagram, end: End) -> tuple[float, str]:
     if not (limit := _limit_at(case, end)):
         return 1.0, ""
     packets = busy_s = arrivals_per_s = 0.0
-    for stream in (*case.network.plan.streams, *_tool_streams(case.network.plan), *_retransmissions(case)):
+    for stream in (*case.network.plan.streams, *_tool_streams(case.network.plan), *_totem_streams(case)):
         if count := stream.burst * _comes_in(case, stream, end):
             packets += count * (case.at_s - stream.start_s) / stream.period_s
             busy_s = max(busy_s, case.at_s - stream.start_s)
@@ -56,17 +58,21 @@ def _tool_streams(plan: Plan) -> Iterator[PlanStream]:
             yield stream if tool.asks_group or tool.program == "corosync" else replace(stream, burst=clients)
 
 
-def _retransmissions(case: TracedDatagram) -> Iterator[PlanStream]:
-    """Yield the retransmissions and joins of each cluster node whose messages do not reach its whole ring."""
+def _totem_streams(case: TracedDatagram) -> Iterator[PlanStream]:
+    """Yield the packets that the nodes of each cluster can multicast in addition to their messages."""
     history = case.network.history
-    for cluster in (tool for tool in history.plan.tools if tool.program == "corosync"):
+    for cluster in (tool for tool in history.plan.tools if isinstance(tool, PlanCorosync)):
         # The last messages of a run can still be waiting for the token.
         last_s = min(cluster.stop_s, history.plan.duration_s) - cluster.period_s - cluster.uneven_s
         for stream, sender in product(cluster.answers(), cluster.hosts):
+            own = replace(stream, senders=(sender,))
+            yield replace(own, size=1)  # cancels the hold of the token before each message
+            # The representative of an idle ring looks for other rings, and any node can have that role.
+            yield replace(own, size=1, period_s=cluster.on(sender).times.merge_s or TotemConfig().merge_s)
             message = replace(case, stream=stream, sender=sender, at_s=min(case.at_s, last_s))
             peers = set(history.clusters.members(cluster.number, sender, case.at_s)) - {sender}
             if any(is_stalled(replace(message, receiver=peer), cluster) for peer in peers):
-                yield replace(stream, senders=(sender,), period_s=_RETRANSMISSION_S)
+                yield replace(own, period_s=_RETRANSMISSION_S)
 
 
 def _limit_at(case: TracedDatagram, end: End) -> float | None:

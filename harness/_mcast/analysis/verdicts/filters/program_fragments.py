@@ -18,9 +18,10 @@ _DEFAULT_TTL = 64
 
 
 def observable_streams(history: History, until_s: float) -> Iterator[PlanStream]:
-    """Yield the planned streams that begin before ``until_s``, with the hosts whose programs joined them."""
-    for stream in history.plan.streams:
-        if stream.start_s < min(stream.stop_s, until_s):
+    """Yield the planned streams that programs can have received before ``until_s``, with those receivers."""
+    for stream in history.plan.streams if history.multicast else ():
+        is_sent = any(history.flow(stream.number, sender).sent for sender in stream.senders)
+        if is_sent and stream.start_s < until_s:
             listeners = (log.host for log in _members(history.multicast.values(), str(stream.group)))
             yield replace(stream, receivers=(*stream.receivers, *listeners))
 
