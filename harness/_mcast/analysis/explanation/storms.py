@@ -9,7 +9,7 @@ from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.plan.types.model import Cast, End, Plan, PlanStream
 from _mcast.plan.types.overlays import HEADERS
-lazy from _mcast.net.protocols.totem.config import TotemConfig
+lazy from _mcast.net.protocols.totem.config import MERGE_S
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from . import rules
 from .model import Hop
@@ -68,7 +68,7 @@ def _totem_streams(case: TracedDatagram) -> Iterator[PlanStream]:
             own = replace(stream, senders=(sender,))
             yield replace(own, size=1)  # cancels the hold of the token before each message
             # The representative of an idle ring looks for other rings, and any node can have that role.
-            yield replace(own, size=1, period_s=cluster.on(sender).times.merge_s or TotemConfig().merge_s)
+            yield replace(own, size=1, period_s=cluster.on(sender).times.merge_s or MERGE_S)
             message = replace(case, stream=stream, sender=sender, at_s=min(case.at_s, last_s))
             peers = set(history.clusters.members(cluster.number, sender, case.at_s)) - {sender}
             if any(is_stalled(replace(message, receiver=peer), cluster) for peer in peers):

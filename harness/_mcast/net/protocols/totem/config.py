@@ -13,6 +13,7 @@ TOKEN_COEFFICIENT_S = 0.65
 """The time, in seconds, added to the token timeout for each node beyond the first two."""
 CONSENSUS_FACTOR = 1.2
 """The default consensus timeout, as a multiple of the token timeout."""
+MERGE_S = 0.2
 _HOLD = 0.8
 
 
@@ -35,7 +36,7 @@ class TotemConfig:
     hold_s: float
     consensus_s: float
     join_s: float = 0.05
-    merge_s: float = 0.2
+    merge_s: float = MERGE_S
     most_visits_without_progress: int = 2500
     """The number of token rotations after which a node that still lacks a message declares itself failed.
 
