@@ -3,7 +3,6 @@
 import math
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import product
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.storm_control import PortLimit
@@ -60,19 +59,28 @@ def _tool_streams(plan: Plan) -> Iterator[PlanStream]:
 
 def _totem_streams(case: TracedDatagram) -> Iterator[PlanStream]:
     """Yield the packets that the nodes of each cluster can multicast in addition to their messages."""
-    history = case.network.history
-    for cluster in (tool for tool in history.plan.tools if isinstance(tool, PlanCorosync)):
-        # The last messages of a run can still be waiting for the token.
-        last_s = min(cluster.stop_s, history.plan.duration_s) - cluster.period_s - cluster.uneven_s
-        for stream, sender in product(cluster.answers(), cluster.hosts):
-            own = replace(stream, senders=(sender,))
-            yield replace(own, size=1)  # cancels the hold of the token before each message
+    for cluster in case.network.history.plan.tools:
+        if not isinstance(cluster, PlanCorosync):
+            continue
+        for stream in cluster.answers():
+            yield replace(stream, size=1)  # cancels the hold of the token before each message
             # The representative of an idle ring looks for other rings, and any node can have that role.
-            yield replace(own, size=1, period_s=cluster.on(sender).times.merge_s or MERGE_S)
-            message = replace(case, stream=stream, sender=sender, at_s=min(case.at_s, last_s))
-            peers = set(history.clusters.members(cluster.number, sender, case.at_s)) - {sender}
-            if any(is_stalled(replace(message, receiver=peer), cluster) for peer in peers):
-                yield replace(own, period_s=_RETRANSMISSION_S)
+            yield replace(stream, size=1, period_s=cluster.times.merge_s or MERGE_S)
+            if stream.cast is Cast.MULTICAST and _has_stalled_node(replace(case, stream=stream), cluster):
+                yield replace(stream, period_s=_RETRANSMISSION_S)
+
+
+def _has_stalled_node(case: TracedDatagram, cluster: PlanCorosync) -> bool:
+    """Return whether a node delivers no messages of its ring. Their total order makes one sender enough."""
+    history = case.network.history
+    # The last messages of a run can still be waiting for the token.
+    last_s = min(cluster.stop_s, history.plan.duration_s) - cluster.period_s - cluster.uneven_s
+    for node in cluster.hosts:
+        peers = [name for name in history.clusters.members(cluster.number, node, case.at_s) if name != node]
+        message = replace(case, receiver=node, at_s=min(case.at_s, last_s))
+        if peers and is_stalled(replace(message, sender=peers[0]), cluster):
+            return True
+    return False
 
 
 def _limit_at(case: TracedDatagram, end: End) -> float | None:

@@ -22,7 +22,8 @@ def observable_streams(history: History, until_s: float) -> Iterator[PlanStream]
     for stream in history.plan.streams if history.multicast else ():
         is_sent = any(history.flow(stream.number, sender).sent for sender in stream.senders)
         if is_sent and stream.start_s < until_s:
-            listeners = (log.host for log in _members(history.multicast.values(), str(stream.group)))
+            logs = _members(history.multicast.values(), str(stream.group))
+            listeners = (host.name for log in logs for host in history.plan.interfaces_of(log.host))
             yield replace(stream, receivers=(*stream.receivers, *listeners))
 
 
