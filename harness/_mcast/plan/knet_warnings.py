@@ -2,14 +2,12 @@
 
 from collections.abc import Iterator
 
+from _mcast.net.protocols.fragments import MTU_MARGIN
 from ..config.cluster import Transport
 from .resolve.reachability import adjacency_lists, breadth_first_search
 from .settings.firewall import PlanWarning
 from .types.model import Plan, PlanHost
 from .workloads.corosync import PlanCorosync
-
-_VLAN_TAG = 4
-"""The number of bytes by which a frame may exceed the MTU of a port."""
 
 
 def find_narrow_paths(plan: Plan) -> Iterator[PlanWarning]:
@@ -26,7 +24,7 @@ def _narrow_links(plan: Plan, cluster: PlanCorosync) -> Iterator[PlanWarning]:
         connected, wide = (_reachable(plan, sender.switch, size) for size in (0, sender.mtu))
         for host in hosts:
             limit = min(host.mtu, _port_mtu(plan, host), _port_mtu(plan, sender))
-            is_narrow = limit + _VLAN_TAG < sender.mtu or host.switch not in wide
+            is_narrow = limit + MTU_MARGIN < sender.mtu or host.switch not in wide
             if host is not sender and host.switch in connected and is_narrow:
                 message = (
                     f"{sender.owner} has an MTU of {sender.mtu} on kronosnet link {link.number}, but the "
@@ -44,6 +42,6 @@ def _port_mtu(plan: Plan, host: PlanHost) -> int:
 
 def _reachable(plan: Plan, switch: str, size: int) -> frozenset[str]:
     """Return the switches that packets of the given size can reach from a switch."""
-    wide = (link for link in plan.links if size <= min(link.mtu, link.b_mtu) + _VLAN_TAG)
+    wide = (link for link in plan.links if size <= min(link.mtu, link.b_mtu) + MTU_MARGIN)
     neighbours = adjacency_lists((link.a[0], link.b[0]) for link in wide)
     return frozenset(breadth_first_search(switch, neighbours.__getitem__))

@@ -7,7 +7,7 @@ import pytest
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from multicast_harness import open_lab, run_scenario
-from support.scenarios import bridge_memory
+from support.scenarios import bridge_memory, bridge_reassembly
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 
@@ -24,6 +24,20 @@ traffic:
   blocked: {{group: "{prefix}1", port: 6000, senders: a, receivers: b, size: 60000, rate: 30/s}}
   feed: {{group: "{prefix}2", port: 7000, senders: a, receivers: b, size: 4000}}
 expect: [{{deliver: feed, result: all}}, {{deliver: blocked, result: none}}]
+"""
+EMULATED_BRIDGE = """\
+scenario: With br_netfilter, the kernel skips a bridge's nftables chains of priority 0
+duration: 15s
+network:
+  bridges:
+    br0:
+      emulated: on
+      snooping: on
+      querier: on
+      forward_firewall: {iptables: [-A FORWARD -p tcp -j DROP, -A INPUT -m conntrack --ctstate NEW -j ACCEPT]}
+  nodes: {a: {on: br0}, b: {on: br0}, c: {on: br0}}
+traffic: {feed: {group: 239.1.1.2, senders: a, receivers: b, size: 4000}}
+expect: [{deliver: feed, result: all}, {deliver: feed, to: non-members, from: 12s, result: none}]
 """
 NFT_HOST = """\
 scenario: A rule that drops all other ports before the reassembly
@@ -65,10 +79,10 @@ LOW_PORTS = (
 )
 
 
-def run(folder, text):
+def run(folder, text, backend="virtual"):
     file = folder / "fragments.scenario.yaml"
     file.write_text(text)
-    return run_scenario(file, backend="virtual", folder=folder, allow_programs=True)
+    return run_scenario(file, backend=backend, folder=folder, allow_programs=True)
 
 
 @pytest.mark.parametrize(("tool", "prefix"), [("iptables", "239.1.1."), ("ip6tables", "ff15::")])
@@ -85,6 +99,39 @@ def test_bridge_that_tracks_connections_drops_all_fragments(tmp_path, tool, pref
     outcome = run(tmp_path, TRACKING_BRIDGE.format(tool=tool, prefix=prefix, rules=rules))
     assert outcome.status is Status.PASSED
     assert not outcome.counterexamples
+
+
+@pytest.mark.parametrize(("name", "version"), bridge_reassembly.RUNS)
+def test_real_bridge_forwards_fragments_as_the_cases_state(tmp_path, name, version):
+    case = bridge_reassembly.CASES[name]
+    outcome = run(tmp_path, bridge_reassembly.scenario(case, version, is_real=True))
+    assert outcome.exit_code == bool(case.cause)
+    assert outcome.status is (Status.FAILED if case.cause else Status.PASSED)
+
+
+@pytest.mark.parametrize(("name", "version"), bridge_reassembly.RUNS)
+def test_forward_firewall_forwards_fragments_like_a_real_bridge(tmp_path, name, version):
+    case = bridge_reassembly.CASES[name]
+    bridge_reassembly.assert_like_real_bridge(run(tmp_path, bridge_reassembly.scenario(case, version)), case)
+
+
+@pytest.mark.parametrize("name", ["untagged", "to a trunk", "jumbo fragments at a small bridge"])
+def test_forward_firewall_reassembles_in_namespaces(tmp_path, name):
+    case = bridge_reassembly.CASES[name]
+    (verdict,) = run(tmp_path, bridge_reassembly.scenario(case, 4), "netns").verdicts
+    assert bool(verdict.first_wrong) is bool(case.cause)
+    assert case.cause in verdict.cause
+
+
+def test_pass_is_withheld_if_a_real_bridge_loses_the_tag_of_ipv6_fragments(tmp_path):
+    texts = (bridge_reassembly.scenario(bridge_reassembly.LOST_TAG, 6, is_real=is_real) for is_real in (1, 0))
+    real, planned = (run(tmp_path, text) for text in texts)
+    assert real.status is Status.FAILED
+    assert [item.code for item in planned.counterexamples] == [AssumptionCode.KERNEL_VERSION]
+
+
+def test_emulated_bridge_that_reassembles_still_prunes_groups(tmp_path):
+    assert run(tmp_path, EMULATED_BRIDGE).status is Status.PASSED
 
 
 def test_port_rule_for_later_fragments_never_passes_and_is_named(tmp_path):
@@ -155,6 +202,14 @@ def test_incomplete_datagrams_fill_the_memory_of_a_real_bridge(tmp_path, name):
 def test_lab_withholds_the_pass_if_a_real_bridge_would_be_full(tmp_path):
     outcome = run(tmp_path, bridge_memory.scenario({}))
     assert AssumptionCode.REASSEMBLY_MEMORY in {item.code for item in outcome.counterexamples}
+
+
+@pytest.mark.parametrize("prefix", ["239.1.1.", "ff15::"])
+def test_lab_names_the_full_memory_of_a_bridge_with_filters(tmp_path, prefix):
+    changes, _ = bridge_memory.CASES["blocked stream"]
+    (verdict,) = run(tmp_path, bridge_memory.scenario(changes | {"prefix": prefix})).verdicts
+    assert verdict.status is Status.FAILED
+    assert "br0, whose firewall tracks connections" in verdict.cause
 
 
 @pytest.mark.parametrize("destination", ["239.1.1.2", "10.77.0.9"])

@@ -7,7 +7,7 @@ from _mcast.analysis.verdicts.judge import judge
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
-from support.scenarios import bridge_memory
+from support.scenarios import bridge_memory, bridge_reassembly
 from support.scenarios.predicted import plan_of, records_of
 from support.scenarios.reassembly_cases import scenario_text
 
@@ -171,3 +171,15 @@ def test_pass_is_withheld_only_if_the_memory_of_a_real_bridge_fills(tmp_path, na
     assert outcome.status is Status.PASSED
     found = [item for item in outcome.counterexamples if item.code is AssumptionCode.REASSEMBLY_MEMORY]
     assert [item.parameter("switch") for item in found] == (["br0"] if is_dropped else [])
+
+
+@pytest.mark.parametrize(("name", "version"), bridge_reassembly.RUNS)
+def test_forward_firewall_forwards_fragments_like_a_real_bridge(tmp_path, name, version):
+    case = bridge_reassembly.CASES[name]
+    outcome = predict(plan_of(tmp_path, bridge_reassembly.scenario(case, version))).outcome
+    bridge_reassembly.assert_like_real_bridge(outcome, case)
+
+
+def test_pass_is_withheld_if_an_older_kernel_loses_the_tag_of_ipv6_fragments(tmp_path):
+    outcome = predict(plan_of(tmp_path, bridge_reassembly.scenario(bridge_reassembly.LOST_TAG, 6))).outcome
+    assert [item.code for item in outcome.counterexamples] == [AssumptionCode.KERNEL_VERSION]

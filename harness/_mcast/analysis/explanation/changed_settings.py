@@ -112,7 +112,7 @@ class ChangedSettings:
                 found += (change for change in self._below(chassis, "vlans") if "private" in change[1].path)
                 for end in ends:
                     found += self._at_port(end, ("promiscuous", "vlan", "vlans"))
-            case FilterKind.FIREWALL:
+            case FilterKind.FIREWALL | FilterKind.FRAGMENTS:
                 found += self._below(chassis, "forward_firewall")
         if not found:
             for end in ends:

@@ -29,7 +29,7 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
 
     Return None if the filters permit the datagram.
     """
-    packet, sender = _packet_of(case), case.enters_at or case.sender
+    packet, sender = case.to_packet(case.fragments), case.enters_at or case.sender
     egress = End(device=came_in.device, port=port)
     why = _Traffic(case, packet, sender, f"the datagrams from {case.sender}").forwarded(came_in, egress)
     if not why and len(case.fragments) > 1:
@@ -59,18 +59,13 @@ def explain_partition(case: TracedDatagram, cable: DirectedLink) -> str:
     receiver, last = network.hosts[cable.far.device], network.hosts[case.enters_at or case.sender]
     active = network.partitions(case.at_s)
     for item in partition_filters(network.plan, active, receiver):
-        if item.dropping_rule(_packet_of(case), mac_bytes(last.mac)):
+        if item.dropping_rule(case.to_packet(case.fragments), mac_bytes(last.mac)):
             step = active[item.partition]
             return (
                 f"the partition {item.partition} drops the packets from {network.hosts[case.sender].owner} "
                 f"to {receiver.owner}, starting at {format_time(step.at_s)} (line {step.action.line})"
             )
     return ""
-
-
-def _packet_of(case: TracedDatagram) -> Packet:
-    """Return the first fragment of the datagram."""
-    return case.to_packet(case.fragments[:1])
 
 
 def explain_filtered_reports(
@@ -221,13 +216,24 @@ class _Traffic:
                     f"{switch} drops {subject} because {self._sender} is in private VLAN {item.name}, which "
                     f"does not reach {place}; the private VLAN is defined at {item.line}"
                 )
-            case FilterKind.FIREWALL:
+            case FilterKind.FIREWALL | FilterKind.FRAGMENTS:
                 return (
-                    f"{switch} passes bridged packets to its host's firewall (br_netfilter), which drops "
-                    f"{subject} by `{rule.text}` ({item.line})"
+                    f"{switch} passes bridged packets to its host's firewall (br_netfilter), which "
+                    f"{self._describe_firewall(switch, item, rule, egress)}"
                 )
             case _:
                 assert_never(item.kind)
+
+    def _describe_firewall(self, switch: str, item: SwitchFilter, rule: FilterRule, egress: str) -> str:
+        if item.limit is None:
+            return f"drops {self._subject} by `{rule.text}` ({item.line})"
+        reassembly = f"tracks connections ({item.line}) and so reassembles {self._subject}"
+        if mtu := item.limit.fragment_size:
+            return f"{reassembly}; they are dropped because their fragments exceed the bridge's MTU of {mtu}"
+        return (
+            f"{reassembly}; bridge-nf-filter-vlan-tagged is off, so they leave the tagged "
+            f"{describe_port(self._case, switch, egress)} unfragmented, and exceed the MTU of that path"
+        )
 
 
 def describe_port(case: TracedDatagram, switch: str, name: str, *keys: str) -> str:

@@ -42,15 +42,38 @@ def with_reassembly(case: TracedDatagram, hop: Hop, delivered: bool | None) -> H
         return replace(hop, because=(why,), cause=sentences(case.network, hop.cause, why))
     may_have_other_limit = delivered is not False and describe_changers(case, case.receiver)
     if case.stream.group.version == 6 or may_have_other_limit or not _exceeds_distance(case, impaired):
-        return hop
+        return _with_bridge_memory(case, hop) if delivered is False and not hop.unknown else hop
     link, impairment = max(impaired, key=lambda item: _reordering_s(item[1]))
     because = f"the link {link} reorders fragments ({impairment})"
     why = (
         f"discards an incomplete datagram if {MAX_DISTANCE} other fragments from {case.sender} arrive before "
         "its next fragment (net.ipv4.ipfrag_max_dist)"
     )
+    if bridge := _reassembling_bridge(case, link):
+        why = f"is behind {bridge}, whose firewall {why}"
     cause = sentences(case.network, because, f"{hop.device} {why}")
     return replace(hop, passes=None, why=why, because=(because,), cause=cause)
+
+
+def _with_bridge_memory(case: TracedDatagram, hop: Hop) -> Hop:
+    """Name the reassembly memory of a bridge on the path. The kernel does not show its use for IPv6."""
+    if not (bridge := _reassembling_bridge(case)):
+        return hop
+    why = (
+        f"is behind {bridge}, whose firewall tracks connections and drops all fragments while incomplete "
+        "datagrams of any sender fill its reassembly memory"
+    )
+    return replace(hop, passes=None, why=why, cause=sentences(case.network, f"{hop.device} {why}"))
+
+
+def _reassembling_bridge(case: TracedDatagram, start: DirectedLink | None = None) -> str:
+    """Return the first bridge that reassembles the datagram, optionally after the link ``start``, or ""."""
+    links = [link for packet, link in crossed_links(case) if len(packet.fragments) > 1]
+    for link in links[links.index(start) if start in links else 0 :]:
+        switch = case.network.switches.get(link.far.device)
+        if switch is not None and case.stream.group.version in switch.reassembles:
+            return switch.chassis
+    return ""
 
 
 def incomplete_share(case: TracedDatagram, bridge: str) -> float:

@@ -10,6 +10,7 @@ from dataclasses import replace
 from itertools import product
 
 from _mcast.name_matching import format_names
+from _mcast.net.protocols.fragments import MTU_MARGIN
 from _mcast.net.wire.membership import Address
 from _mcast.plan.resolve.device_names import chassis_of, is_cable
 from _mcast.plan.topology.bonds import HOST_PORT
@@ -57,11 +58,6 @@ lazy from .knet import KnetTracer
 lazy from .tools.stalls import trace_stall
 
 NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
-_TAG = 4
-"""The number of bytes by which a received frame may exceed the interface's MTU.
-
-The kernel allows this margin for a VLAN tag (measured on Linux 6.18).
-"""
 
 
 def explain(history: History, stream: PlanStream, sender: str, receiver: str, at_s: float) -> Explanation:
@@ -389,7 +385,7 @@ def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
     if passes is not False:
         for end in (cable.near, cable.far):
             mtu = case.network.mtu(end)
-            if case.packet > mtu + _TAG:
+            if case.packet > mtu + MTU_MARGIN:
                 passes = False
                 why = (
                     f"the packet of {case.packet} bytes exceeds the MTU of {mtu} on {format_end(end)} and is "

@@ -87,32 +87,28 @@ class Selector:
         if verdict.status is not Status.INCONCLUSIVE:
             found += tuple(self._races_of(verdict))
         if verdict.status is Status.PASSED:
-            tool = _tool_of(self._plan, verdict.expectation)
+            tool = self._plan.tool_of(verdict.expectation)
             found += tuple(static_route_assumptions(self._history, verdict.expectation, tool))
             found += tuple(neighbour_expiry_assumptions(self._history, verdict.expectation))
-            found += tuple(self._counterexamples_of_traffic(verdict.expectation, tool))
+            found += tuple(self._counterexamples_of_traffic(verdict.expectation))
         return replace(verdict, assumptions=found)
 
-    def _counterexamples_of_traffic(
-        self, expectation: Expectation, tool: PlanTool | None
-    ) -> Iterator[Assumption]:
+    def _counterexamples_of_traffic(self, expectation: Expectation) -> Iterator[Assumption]:
         """Yield the findings about idle bulk flows, and about fragments that a real firewall may drop."""
         if self._plan.bulk:
             from_s = _evaluated(self._history, expectation).from_s
             yield from idle_flow_assumptions(self._history, expectation, from_s)
-        yield from self.fragment_findings(expectation, tool)
+        yield from self.fragment_findings(expectation)
 
-    def fragment_findings(
-        self, expectation: Expectation, tool: PlanTool | None = None
-    ) -> Iterator[Assumption]:
+    def fragment_findings(self, expectation: Expectation) -> Iterator[Assumption]:
         """Yield the counterexamples for the evaluated fragments that a real firewall may drop."""
-        if self._has_firewalls and (flows := list(evaluated_flows(self._history, expectation, tool))):
+        if self._has_firewalls and (flows := list(evaluated_flows(self._history, expectation))):
             yield from fragment_assumptions(self._history, flows, end_time_s(expectation))
             yield from bridge_memory_assumptions(self._history, expectation, flows)
 
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
         """Yield an assumption for each random value or race that could reverse a verdict."""
-        tool = _tool_of(self._plan, verdict.expectation)
+        tool = self._plan.tool_of(verdict.expectation)
         # A failure that only some random values cause is still a fault of the network.
         is_sample = self._is_predicted or not self._history.is_from_earlier_release
         if is_sample and verdict.status is Status.PASSED:
@@ -128,7 +124,7 @@ class Selector:
     def assumptions(self, expectation: Expectation) -> tuple[Assumption, ...]:
         """Return the assumptions whose conditions hold for this expectation."""
         candidates = self._plan.conditional_assumptions
-        tool = _tool_of(self._plan, expectation)
+        tool = self._plan.tool_of(expectation)
         evaluated = _evaluated(self._history, expectation)
         if any(item.condition is AssumptionCondition.DEFAULT_USED for item in candidates):
             evaluated = replace(evaluated, isolated_s=isolation_time_s(self._plan, expectation))
@@ -312,12 +308,6 @@ class Selector:
         return was_whole and self._domain(_evaluated(self._history, expectation), protocol).withheld
 
 
-def _tool_of(plan: Plan, expectation: Expectation) -> PlanTool | None:
-    if isinstance(expectation, ExpectCluster | ExpectFound | ExpectReport):
-        return next((tool for tool in plan.tools if tool.number == expectation.tool), None)
-    return None
-
-
 def requires_loss(expectation: Expectation) -> bool:
     """Return whether the late delivery of a stream's datagram can violate an expectation."""
     if isinstance(expectation, ExpectDelivery):
@@ -329,7 +319,7 @@ def _unicast_of(plan: Plan, expectation: Expectation) -> set[str]:
     """Return the names of the traffic entries whose unicast packets can affect an expectation."""
     if isinstance(expectation, ExpectProgram | ExpectConnections):  # these use the entries of all traffic
         return set(unicast_traffic(plan))
-    if (tool := _tool_of(plan, expectation)) is not None:
+    if (tool := plan.tool_of(expectation)) is not None:
         return {tool.name}
     subject: Subject | None = getattr(expectation, "subject", None)
     streams = () if subject is None else map(plan.stream, subject.streams)
@@ -366,7 +356,7 @@ def _evaluated(history: History, expectation: Expectation) -> Evaluated:
             )
             return Evaluated(inspected=switches, from_s=expectation.from_s, until_s=until_s)
         case ExpectCluster() | ExpectFound() | ExpectReport():
-            tool = _tool_of(plan, expectation)
+            tool = plan.tool_of(expectation)
             by_unicast = isinstance(expectation, ExpectReport) and expectation.cast != Cast.MULTICAST.value
             streams = [] if tool is None or by_unicast else tool.answers()
             parties = frozenset(() if tool is None else tool.parties)

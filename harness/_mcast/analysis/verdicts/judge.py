@@ -57,6 +57,7 @@ from .timing import evaluate_recovery, evaluate_stop
 lazy from .causes import combine_causes, explain_rejection, explain_violation
 lazy from .cluster_periods import evaluate_cluster_expectation
 lazy from .discovery import evaluate_discovery
+lazy from .filters.changed_fragments import describe_fragment_limit
 lazy from .latency import with_timing
 lazy from .programs import evaluate_program
 
@@ -99,6 +100,8 @@ def judge_expectation(history: History, expectation: Expectation) -> Verdict:
             expectation=expectation, status=Status.INCONCLUSIVE, expected=finding.expected, got=too_short
         )
     if finding.status is Status.PASSED and (limit := describe_bond_limit(history, expectation)):
+        finding = replace(finding, status=Status.INCONCLUSIVE, got=f"{finding.got}, but {limit}")
+    if history.plan.has_filters and (limit := describe_fragment_limit(history, expectation)):
         finding = replace(finding, status=Status.INCONCLUSIVE, got=f"{finding.got}, but {limit}")
     status, machine = finding.status, ""
     aborts = describe_aborts(history.impaired_until(end_time_s(expectation)))

@@ -3,8 +3,8 @@
 The model estimates the size of the kernel's buffers, which differs between kernels and drivers. An
 accelerated lab rounds the timeout to whole seconds. Both limits matter only if the lost datagrams and the
 duplicated fragments of one timeout could fill a host's memory. A lab does not scale the timeout for a host
-that receives fragments only from a probe tool or a cluster. Neither the model nor a lab reassembles at a
-bridge with a ``forward_firewall``, whose memory all senders share.
+that receives fragments only from a probe tool or a cluster. A bridge with a ``forward_firewall`` has
+one memory for all senders. The model omits it, and a lab uses it only for the ports of one VLAN with filters.
 """
 
 import math

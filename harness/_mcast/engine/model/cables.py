@@ -80,10 +80,7 @@ class DatagramType:
         return tuple(FrameTraits(kinds=self.kinds, size=size, headers=headers) for size in self.sizes)
 
     def packet(self) -> Packet:
-        """Return the datagram's packet headers, for matching against a switch's packet filters.
-
-        If the datagram is fragmented, the first fragment determines whether the filters permit it.
-        """
+        """Return the datagram's packet headers and sizes, for matching against packet filters."""
         to = self.group if self.destination is None else self.destination
         if self.port or self.protocol != UDP:
             return udp_packet(
@@ -91,7 +88,7 @@ class DatagramType:
                 to,
                 self.port,
                 self.hops,
-                self.sizes[:1],
+                self.sizes,
                 source_port=self.source_port,
                 protocol=self.protocol,
             )

@@ -4,7 +4,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from _mcast.errors import ScenarioError
-from _mcast.net.protocols.firewall.frames import udp_packet
 from _mcast.net.protocols.firewall.packet import Direction, Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.plan.router_rules import RouterFirewall, command_histories, has_only_rules
@@ -49,18 +48,7 @@ class ForwardFilter:
         return self._results[key]
 
     def _evaluate(self, kind: DatagramType, ingress: str, egress: str) -> bool:
-        packet = kind.packet()
-        if len(kind.sizes) > 1:
-            packet = udp_packet(
-                packet.source,
-                packet.destination,
-                kind.port,
-                kind.hops,
-                kind.sizes,
-                source_port=kind.source_port,
-                protocol=kind.protocol,
-            )
-        return self._permits(replace(packet, interface=ingress), egress, Direction.IN)
+        return self._permits(replace(kind.packet(), interface=ingress), egress, Direction.IN)
 
     def passes_own(self, interface: str, direction: Direction, packet: Packet) -> bool:
         """Like ``passes``, but for a packet that the router itself receives or sends on an interface."""

@@ -10,6 +10,8 @@ _UDP_HEADER = 8
 _IPV4_HEADER, _IPV6_HEADER, _FRAGMENT_HEADER = 20, 40, 8
 _FRAGMENT_UNIT = 8
 
+MTU_MARGIN = 4
+"""The bytes by which a received frame may exceed an MTU. Linux leaves this room for a VLAN tag."""
 REASSEMBLY_LIMIT_BYTES = 4 * 1024 * 1024
 """The default of ``ipfrag_high_thresh`` and ``ip6frag_high_thresh``."""
 REASSEMBLY_TIMEOUT_S = {4: 30, 6: 60}

@@ -31,8 +31,9 @@ from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.sections.firewall import ForwardFirewall
 from _mcast.secrets import redact
 from ..resolve.names import ErrorCollector
-from ..types.devices import PeerKind, PlanSwitch, Port
+from ..types.devices import PeerKind, PlanHost, PlanSwitch, Port
 from ..types.filters import FilterKind, FilterRule, SwitchFilter
+from .bridge_fragments import BridgePorts, fragment_limits
 from .firewall import read_firewall
 from .switch_entry import SwitchEntry
 
@@ -45,6 +46,7 @@ def plan_bridge_firewalls(
     switches: Sequence[PlanSwitch],
     entries: Mapping[str, SwitchEntry],
     errors: ErrorCollector,
+    hosts: Sequence[PlanHost],
     sources: Sequence[IPv4Network | IPv6Network],
 ) -> dict[str, PlanSwitch]:
     """Return the broadcast domains that have a ``forward_firewall`` setting with their filters, keyed by
@@ -60,7 +62,7 @@ def plan_bridge_firewalls(
         if switch.chassis not in firewalls:
             firewalls[switch.chassis] = _load(switch, entry, entry.written.forward_firewall, nodes, errors)
         if (firewall := firewalls[switch.chassis]) is not None:
-            filters = tuple(firewall.filters(switch, sources))
+            filters = (*firewall.filters(switch, sources), *firewall.limit_filters(switch, switches, hosts))
             found[switch.name] = replace(switch, filters=filters, reassembles=firewall.tracked_versions)
     return found
 
@@ -115,6 +117,7 @@ class _Firewall:
         self.tracked_versions = tuple(filter(ruleset.uses_conntrack, (4, 6)))
         self._bridge = bridge
         self._written = written
+        self._mtu = entry.written.mtu
         self._ruleset = ruleset
         self._errors = errors
         self._loc = (*entry.loc, "forward_firewall")
@@ -129,10 +132,9 @@ class _Firewall:
     ) -> Iterator[SwitchFilter]:
         """Yield the packet filters that implement a Linux bridge's firewall in one broadcast domain."""
         groups: dict[tuple[bool, ...], list[Port]] = {}
-        for port in switch.ports:
-            if not self._is_host(port) and (self._written.filter_tagged or not port.tagged):
-                key = [pattern.holds(port.label) for pattern in self._patterns]
-                groups.setdefault((bool(key and port.label), *key), []).append(port)
+        for port in filter(self._is_filtered, switch.ports):
+            key = [pattern.holds(port.label) for pattern in self._patterns]
+            groups.setdefault((bool(key and port.label), *key), []).append(port)
         subnet = IPv4Network((switch.address, switch.querier_ready[Dialect.IGMP].prefix_length), strict=False)
         found: dict[SwitchFilter, None] = {}
         for sources, targets in product(groups.values(), repeat=2):
@@ -149,6 +151,26 @@ class _Firewall:
                 if exits != ingress or len(ingress) > 1:
                     found[replace(chain, ingress=ingress, egress=exits, line=self._line)] = None
         yield from found
+
+    def limit_filters(
+        self, switch: PlanSwitch, switches: Sequence[PlanSwitch], hosts: Sequence[PlanHost]
+    ) -> Iterator[SwitchFilter]:
+        """Yield the filters for the fragments that the bridge does not forward unchanged."""
+        filtered = list(filter(self._is_filtered, switch.ports))
+        unfiltered = [port for port in switch.ports if not (self._is_filtered(port) or self._is_host(port))]
+        bridge = BridgePorts(switch=switch, filtered=filtered, unfiltered=unfiltered, mtu=self._mtu)
+        for egress, limit in fragment_limits(bridge, self.tracked_versions, switches, hosts):
+            yield SwitchFilter(
+                kind=FilterKind.FRAGMENTS,
+                ingress=tuple(port.name for port in filtered),
+                egress=tuple(port.name for port in egress),
+                rules=(),
+                line=self._line,
+                limit=limit,
+            )
+
+    def _is_filtered(self, port: Port) -> bool:
+        return not self._is_host(port) and (self._written.filter_tagged or not port.tagged)
 
     def _is_host(self, port: Port) -> bool:
         """Return whether a simulated bridge port represents the bridge's own interface, which connects the

@@ -39,7 +39,7 @@ def apply_port_filters(
     acls = AclPlanner(entries, mlag_ports, errors)
     private = plan_private_vlans(switches, entries, errors)
     addresses = [IPv4Network(host.address) for host in hosts]
-    firewalls = plan_bridge_firewalls(switches, entries, errors, (*addresses, subnet6, _LINK_LOCAL))
+    firewalls = plan_bridge_firewalls(switches, entries, errors, hosts, (*addresses, subnet6, _LINK_LOCAL))
     filtered = []
     for switch in (firewalls.get(switch.name, switch) for switch in switches):
         entry = entries.get(switch.chassis)

@@ -15,7 +15,7 @@ from _mcast.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
 from _mcast.net.protocols.firewall.packet_state import PacketState
 from _mcast.net.wire.membership import Address
 from ..resolve.addresses import mac_bytes
-from .filters import FilterKind, FilterRule, SwitchFilter
+from .filters import FilterKind, FilterRule, LimitEffect, SwitchFilter
 from .live_ports import INNER_SUFFIX, by_interface
 from .model import End, Plan, PlanHost, PlanSwitch
 from .partitions import Partition
@@ -60,6 +60,8 @@ def dropping_rule(rules: Iterable[FilterRule], packet: Packet, *, later: bool = 
 
 def dropping_rule_of(item: SwitchFilter, packet: Packet, *, later: bool = False) -> FilterRule | None:
     """Like ``dropping_rule``, but for a switch's filter. A firewall treats fragments unlike an ACL."""
+    if item.limit is not None:
+        return FilterRule() if item.limit.causes(LimitEffect.DROPPED, packet) else None
     if item.kind is not FilterKind.FIREWALL:
         return dropping_rule(item.rules, packet, later=later)
     return dropping_rule(item.fragment_rules if later and item.fragment_rules else item.rules, packet)

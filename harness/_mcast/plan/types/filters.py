@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from _mcast.net.protocols.firewall.conditions import RangeCondition
+lazy from _mcast.net.protocols.firewall.packet import Packet
 from .optional import optional
 
 
@@ -17,6 +18,7 @@ class FilterKind(Enum):
     PROTECTED = "protected ports"
     PRIVATE_VLAN = "private VLAN"
     FIREWALL = "bridge firewall"
+    FRAGMENTS = "limit for fragments"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,6 +34,35 @@ class FilterRule:
     drops: bool = True
     text: str = ""
     line: str = ""
+
+
+class LimitEffect(Enum):
+    """The effect of br_netfilter on a fragmented datagram. The model and the labs implement only the drop."""
+
+    DROPPED = "dropped"
+    UNTAGGED = "untagged"
+    """Linux 6.1 sends the fragments without their VLAN tag, but Linux 7.3 keeps the tag."""
+    DIVIDED = "divided"
+    """The bridge divides the fragments, which would otherwise exceed the MTU of the egress port."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FragmentLimit:
+    """The fragmented datagrams that a bridge with a firewall does not forward unchanged.
+
+    The limit affects a datagram of one of the IP ``versions`` that exceeds both sizes, which are in bytes.
+    """
+
+    versions: tuple[int, ...]
+    fragment_size: int = 0
+    datagram_size: int = 0
+    effect: LimitEffect = LimitEffect.DROPPED
+
+    def causes(self, effect: LimitEffect, packet: Packet) -> bool:
+        """Return whether the limit has the given effect on a datagram."""
+        if effect is not self.effect or not packet.fragments or packet.version not in self.versions:
+            return False
+        return packet.fragments[0] > self.fragment_size and packet.size > self.datagram_size
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -71,6 +102,8 @@ class SwitchFilter:
     """
     older_fragment_rules: tuple[FilterRule, ...] = optional(())
     """The ``fragment_rules`` on Linux 6.1 to 6.18, without their texts, if they differ."""
+    limit: FragmentLimit | None = optional(None)  # noqa: RUF009  declares a field
+    """The limit of a ``FRAGMENTS`` filter, which has no rules."""
 
     def __str__(self) -> str:
         """Describe the filter, e.g. ``inbound ACL SERVERS on p1, p2``."""

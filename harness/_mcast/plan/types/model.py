@@ -161,6 +161,8 @@ class Plan:
     streams: tuple[PlanStream, ...]
     send_jitter_s: float = optional(0.0)
     """The longest random delay of a sender that has no competitor. Only the review sets it."""
+    replays_bonds: bool = optional(False)
+    """Whether a lab carries out the planned reactions of all bonds. Only the review sets it."""
     tools: tuple[PlanTool, ...] = ()
     bulk: tuple[PlanBulk, ...] = optional(())
     connections: tuple[PlanConnections, ...] = optional(())
@@ -264,6 +266,12 @@ class Plan:
         """The distinct live ports at the start and after each ``configure`` step."""
         later = (port for action in self.actions for port in action.live_ports)
         return tuple(dict.fromkeys((*self.live_ports, *later)))
+
+    def tool_of(self, expectation: Expectation) -> PlanTool | None:
+        """Return the tool or cluster that an expectation checks, or None."""
+        if isinstance(expectation, ExpectCluster | ExpectFound | ExpectReport):
+            return next((tool for tool in self.tools if tool.number == expectation.tool), None)
+        return None
 
     @cached_property
     def has_filters(self) -> bool:

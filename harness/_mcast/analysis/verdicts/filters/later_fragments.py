@@ -1,6 +1,7 @@
-"""Find the passes that depend on whether nft finds ports in the later fragments of a datagram.
+"""Find the passes that depend on how the firewall of a kernel version treats fragments.
 
-Linux 7.2 finds none, and the model follows it. Linux 6.1 to 6.18 read unrelated bytes instead.
+On Linux 7.2, nft finds no ports in later fragments, and the model follows it. Linux 6.1 to 6.18 read
+unrelated bytes instead. On Linux 6.1, a bridge also loses the VLAN tag of a reassembled IPv6 datagram.
 """
 
 from collections.abc import Iterable, Iterator
@@ -17,9 +18,8 @@ from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
 from _mcast.plan.router_rules import command_histories, firewall_at
 from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.filtering import dropping_rule
-from _mcast.plan.types.filters import SwitchFilter
+from _mcast.plan.types.filters import LimitEffect, SwitchFilter
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectProgram, PlanHost, PlanStream, Subject
-from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
 from ..paths import networks_until, reachable_switches
 lazy from .program_fragments import observable_streams, program_streams
@@ -28,15 +28,17 @@ _REASON = (
     "the firewall of {} treats the fragments of {} differently on Linux 6.1 to 6.18, where nft reads "
     "unrelated bytes as the ports of later fragments; use a rule that tracks connections, or avoid fragments"
 )
+_TAG_REASON = (
+    "the firewall of {} reassembles the IPv6 datagrams of {}, and Linux 6.1 then sends their fragments "
+    "without a VLAN tag; avoid fragments, or accept this if the host has Linux 7.3 or later"
+)
 
 
-def evaluated_flows(
-    history: History, expectation: Expectation, tool: PlanTool | None
-) -> Iterator[FragmentedFlow]:
+def evaluated_flows(history: History, expectation: Expectation) -> Iterator[FragmentedFlow]:
     """Yield the fragmented flows on which an expectation depends."""
     subject: Subject | None = getattr(expectation, "subject", None)
     streams = [] if subject is None else list(map(history.plan.stream, subject.streams))
-    if tool is not None:
+    if (tool := history.plan.tool_of(expectation)) is not None:
         streams = [replace(stream, size=tool.largest_payload) for stream in tool.answers()]
     elif isinstance(expectation, ExpectProgram):
         streams = list(observable_streams(history, expectation.until_s))
@@ -53,13 +55,13 @@ def fragment_assumptions(
 ) -> Iterator[Assumption]:
     """Yield a counterexample for each firewall whose verdict on evaluated datagrams depends on the kernel."""
     plan = with_ipv6_hosts(history.plan) if history.multicast else history.plan
-    found: dict[tuple[str, str], str] = {}
+    found: dict[tuple[str, str, str], str] = {}
     for flow in flows:
         for receiver in map(plan.host, flow.receivers):
             packet = _packet(flow.stream, plan.host(flow.sender), receiver, flow.sizes)
             found |= dict.fromkeys(_differing_devices(history, packet, receiver, until_s), flow.stream.name)
-    for (kind, name), traffic in found.items():
-        reason = _REASON.format(name, traffic)
+    for (kind, name, template), traffic in found.items():
+        reason = template.format(name, traffic)
         finding = AssumptionCode.KERNEL_VERSION.assumption(file=str(plan.file), reason=reason)
         yield as_counterexample(finding, **{kind: name})
 
@@ -74,14 +76,15 @@ def _packet(stream: PlanStream, sender: PlanHost, receiver: PlanHost, sizes: tup
 
 def _differing_devices(
     history: History, packet: Packet, receiver: PlanHost, until_s: float
-) -> Iterator[tuple[str, str]]:
-    """Yield the kind and the name of each device before a receiver at which the kernels disagree."""
+) -> Iterator[tuple[str, str, str]]:
+    """Yield the kind, the name and the reason for each device before a receiver where the kernels differ."""
     plan = history.plan
     for network in networks_until(plan, until_s):
         for name in sorted(reachable_switches(network, (network.host(receiver.name).switch,))):
             switch = network.switch(name)
-            if any(_depends_on_kernel(item, packet) for item in switch.filters):
-                yield "switch", switch.chassis
+            for item in switch.filters:
+                if _depends_on_kernel(item, packet):
+                    yield "switch", switch.chassis, _TAG_REASON if item.limit else _REASON
     routed = ((plan.host(route.came_in), plan.host(route.goes_out).interface) for route in plan.routes)
     for host, egress in ((receiver, ""), *routed):
         newer_packet = replace(packet, interface=host.interface)
@@ -93,10 +96,12 @@ def _differing_devices(
             with suppress(UnsupportedRuleError):
                 older_packet = replace(newer_packet, on_older_kernel=True)
                 if evaluate(newer_packet, egress).passes != evaluate(older_packet, egress).passes:
-                    yield "node", host.owner
+                    yield "node", host.owner, _REASON
 
 
 def _depends_on_kernel(item: SwitchFilter, packet: Packet) -> bool:
+    if item.limit is not None:
+        return item.limit.causes(LimitEffect.UNTAGGED, packet)
     if not item.older_fragment_rules or dropping_rule(item.rules, packet):
         return False
     newer, older = (

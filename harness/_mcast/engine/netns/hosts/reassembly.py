@@ -6,16 +6,14 @@ from pathlib import Path
 
 from _mcast.analysis.observations.model import ReassemblyState
 from _mcast.engine.common.base import Emit
-from _mcast.net.protocols.fragments import REASSEMBLY_TIMEOUT_S, SYSCTL_PREFIX, scaled_timeout_s
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.types.model import Plan
+from ..linux.fragment_settings import scale_timeout, sysctl_file
 from ..recording.clock import Clock
 
 _POLL_REAL_S = 0.1
 _SOCKSTAT = {4: Path("/proc/thread-self/net/sockstat"), 6: Path("/proc/thread-self/net/sockstat6")}
-_CONNTRACK_TIMEOUT = Path("/proc/sys/net/netfilter/nf_conntrack_frag6_timeout")
-"""Connection tracking reassembles IPv6 itself, with a separate timeout."""
 
 
 class ReassemblyMonitor:
@@ -45,12 +43,7 @@ class ReassemblyMonitor:
             return
         for host, version in self._is_full:
             with self._enter_host(host):
-                files = [_sysctl(version, "time")]
-                if version == 6 and _CONNTRACK_TIMEOUT.exists():
-                    files.append(_CONNTRACK_TIMEOUT)
-                for file in files:
-                    if int(file.read_bytes()) == REASSEMBLY_TIMEOUT_S[version]:
-                        file.write_text(str(scaled_timeout_s(version, self._clock.speed)))
+                scale_timeout(version, self._clock.speed)
 
     def start(self) -> None:
         """Start polling, if the plan has fragmented streams."""
@@ -62,7 +55,7 @@ class ReassemblyMonitor:
         for (host, version), was_full in self._is_full.items():
             with self._enter_host(host):
                 used = int(_SOCKSTAT[version].read_bytes().split()[-1])  # FRAG: inuse N memory BYTES
-                is_full = used > 0 and used > int(_sysctl(version, "high_thresh").read_bytes())
+                is_full = used > 0 and used > int(sysctl_file(version, "high_thresh").read_bytes())
             if is_full != was_full:
                 self._is_full[host, version] = is_full
                 # The recorded period includes all the time in which the memory may have been full.
@@ -70,7 +63,3 @@ class ReassemblyMonitor:
                 self._emit(ReassemblyState(at_s=at_s, host=host, version=version, full=is_full))
         self._polled_s = now_s
         self.start()
-
-
-def _sysctl(version: int, name: str) -> Path:
-    return Path("/proc/sys", *f"{SYSCTL_PREFIX[version]}_{name}".split("."))

@@ -353,6 +353,11 @@ class Fabric:
         message = messages.set_link(self.port_index(switch, port), mtu=mtu)
         self._sockets[switch].request((message,), f"set the MTU of {port} of {switch}")
 
+    def set_bridge_mtu(self, switch: str, mtu: int) -> None:
+        """Set the MTU of a switch's bridge, which then no longer follows its ports."""
+        message = messages.set_link(INTERFACE_INDEX, mtu=mtu)
+        self._sockets[switch].request((message,), f"set the MTU of {switch}")
+
     def start_queues(self, switch: str, port: str) -> None:
         """Enable transmission on a port that has just gained its carrier, and on the attached host.
 

@@ -4,6 +4,9 @@ A filter for a single port runs on the netdev egress hook of the interface that 
 filter therefore runs at the other end of the port's link. This is necessary because the packet sockets of
 emulated switches and Open vSwitch receive a frame before any hook on the ingress port runs. A filter that
 matches both an ingress port and an egress port runs on the bridge's forward hook.
+
+A bridge whose firewall tracks connections reassembles the fragments from its filtered ports. Its firewall
+therefore decides about fragments at the bridge's own hooks, which see whole datagrams.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -12,12 +15,13 @@ from itertools import count, product
 from _mcast.net.protocols.firewall.conditions import Field, RangeCondition
 from _mcast.net.wire.ipv6 import PROTOCOL_FRAGMENT
 from _mcast.plan.types.filtering import LinkFilter, link_filters
-from _mcast.plan.types.filters import FilterKind, FilterRule, SwitchFilter
-from _mcast.plan.types.model import End, Plan
+from _mcast.plan.types.filters import FilterKind, FilterRule, LimitEffect, SwitchFilter
+from _mcast.plan.types.model import End, Plan, PlanSwitch
 from ..linux import error_hints, matches, nft
 from ..linux.messages import name_field
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from ..linux.nft import Base, Cmp, Expression, Hook, Meta, Rule
+from .bridge_reassembly import prepare_bridge
 from .fabric import Fabric
 from .losses import drop_action
 from .wiring import HOST_BRIDGE_PORT
@@ -53,18 +57,19 @@ _LATER_FRAGMENT: dict[int, Rule] = {
     4: (*matches.IPV4, *_FRAGMENT_OFFSET, _NOT_ZERO),
     6: (*matches.IPV6, *_FRAGMENT_HEADER, nft.payload((42, 2)), nft.mask(b"\xff\xf8"), _NOT_ZERO),
 }
-_MORE_FRAGMENTS: dict[int, Rule] = {
-    4: (*matches.IPV4, nft.payload((6, 2)), nft.mask(b"\x20\x00"), _NOT_ZERO),
+_ANY_FRAGMENT: dict[int, Rule] = {
+    4: (*matches.IPV4, nft.payload((6, 2)), nft.mask(b"\x3f\xff"), _NOT_ZERO),
     6: (*matches.IPV6, *_FRAGMENT_HEADER),
 }
-_DATAGRAM_KEY: dict[int, Rule] = {
-    4: (nft.payload((12, 8)), nft.payload((4, 2), nft.Regs.NFT_REG32_02)),
-    6: (nft.payload((16, 8)), nft.payload((44, 4), nft.Regs.NFT_REG32_02)),
-}
-"""Loads the identification of a fragment, after both IPv4 addresses or the end of the IPv6 source address."""
-_DATAGRAM_KEY_BYTES = 12
-_DROPPED_DATAGRAM_S = 5
-"""The time for which a dropped datagram is remembered. Its identification is not reused so soon."""
+_BEFORE_REASSEMBLY, _AFTER_REASSEMBLY = -250, 10
+"""The priorities of the prerouting chains around the hooks of br_netfilter and nf_conntrack_bridge."""
+_MARK_WITH_LENGTH: Rule = (
+    nft.meta(Meta.NFT_META_LEN),
+    nft.expression("meta", None, Meta.NFT_META_MARK, nft.Regs.NFT_REG_1),
+)
+"""Stores the size of a fragment. A reassembled datagram inherits the mark of its first fragment."""
+_LOAD_CONNECTION_STATE = nft.expression("ct", nft.Regs.NFT_REG_1, 0)
+_UNTRACKED: Rule = (nft.expression("notrack"),)
 
 
 class InstalledTables:
@@ -150,14 +155,31 @@ def filter_tables(
             tables[owner].add_link_filter(device, item)
     yield from tables.values()
     for switch in plan.switches:
-        if between := [item for item in switch.filters if item.ingress and item.egress]:
-            dropped = (nft.verdict(nft.DROP),)
-            table = FilterTable(
-                fabric.switch_fd(switch.name), nft.NFPROTO_BRIDGE, dropped, error_hints.DATA_PLANE, name
-            )
-            for planned in between:
-                table.add_forwarding_filter(planned)
-            yield table
+        yield from _bridge_tables(switch, fabric, name, plan.speed)
+
+
+def _bridge_tables(switch: PlanSwitch, fabric: Fabric, name: str, speed: float) -> Iterator[FilterTable]:
+    """Yield the tables for the hooks of a switch's bridge, and enable the reassembly that they need."""
+    filters = [item for item in switch.filters if item.ingress and (item.egress or _sees_datagrams(item))]
+    if not filters:
+        return
+    namespace, dropped = fabric.switch_fd(switch.name), (nft.verdict(nft.DROP),)
+    table = FilterTable(namespace, nft.NFPROTO_BRIDGE, dropped, error_hints.DATA_PLANE, name)
+    for item in filters:
+        table.add_bridge_filter(item)
+    yield table
+    ports = {port for item in filters if item.limit or _sees_datagrams(item) for port in item.ingress}
+    if switch.reassembles and ports:
+        table.select_fragments(ports, switch.reassembles)
+        family = prepare_bridge(fabric, switch, speed)
+        tracking = FilterTable(namespace, family, dropped, error_hints.REASSEMBLY, f"{name}-tracking")
+        tracking.track_connections()
+        yield tracking
+
+
+def _sees_datagrams(item: SwitchFilter) -> bool:
+    """Return whether a filter treats all fragments of a datagram alike."""
+    return item.kind is FilterKind.FIREWALL and not item.fragment_rules
 
 
 class FilterTable:
@@ -187,51 +209,54 @@ class FilterTable:
         selection: Rule = (source, self.lookup(item.only)) if item.only else ()
         if item.exempt:
             selection += (source, nft.compare(item.exempt, Cmp.NFT_CMP_NEQ))
-        self._attach_filter(selection, item.planned, Hook.NETDEV_EGRESS, device)
+        fragments = _ANY_FRAGMENT.values() if _sees_datagrams(item.planned) else ()
+        self._attach_filter(selection, item.planned, Hook.NETDEV_EGRESS, device, exempt=fragments)
 
-    def add_forwarding_filter(self, item: SwitchFilter) -> None:
-        """Add an nftables filter for the frames that the bridge forwards from a set of ingress ports to a set
-        of egress ports.
-        """
-        selection: Rule = ()
-        for key, ports in ((Meta.NFT_META_IIFNAME, item.ingress), (Meta.NFT_META_OIFNAME, item.egress)):
-            selection += (nft.meta(key), self.lookup(frozenset(map(name_field, ports)), names=True))
-        self._attach_filter(selection, item, Hook.FORWARD)
+    def add_bridge_filter(self, item: SwitchFilter) -> None:
+        """Add an nftables filter for the frames that the bridge receives, or forwards between some ports."""
+        selection = self._select_ports(Meta.NFT_META_IIFNAME, item.ingress)
+        if not item.egress:
+            self.attach([selection], item.rules, Hook.PREROUTING, priority=_AFTER_REASSEMBLY)
+            return
+        selection += self._select_ports(Meta.NFT_META_OIFNAME, item.egress)
+        if item.limit is None:
+            self._attach_filter(selection, item, Hook.FORWARD)
+        elif item.limit.effect is LimitEffect.DROPPED:
+            selection += nft.exceeds(Meta.NFT_META_MARK, item.limit.fragment_size)
+            selection += nft.exceeds(Meta.NFT_META_LEN, item.limit.datagram_size)
+            self._append(self._new_base_chain(Hook.FORWARD), [(*selection, *self._dropped)])
+
+    def select_fragments(self, ports: Iterable[str], versions: Iterable[int]) -> None:
+        """Restrict the bridge's connection tracking to the fragments from some ports, and mark them."""
+        selection = self._select_ports(Meta.NFT_META_IIFNAME, ports)
+        rules = [(*selection, *_ANY_FRAGMENT[version], *_MARK_WITH_LENGTH, *_ACCEPT) for version in versions]
+        self._append(self._new_base_chain(Hook.PREROUTING, _BEFORE_REASSEMBLY), (*rules, _UNTRACKED))
+
+    def track_connections(self) -> None:
+        """Enable connection tracking. The kernel runs it while any rule needs it, even an unused rule."""
+        self._new_chain("tracking", [(_LOAD_CONNECTION_STATE,)])
+
+    def _select_ports(self, key: Meta, ports: Iterable[str]) -> Rule:
+        return nft.meta(key), self.lookup(frozenset(map(name_field, ports)), names=True)
 
     def _attach_filter(
-        self, selection: Rule, item: SwitchFilter, hook: Hook, device: str | None = None
+        self,
+        selection: Rule,
+        item: SwitchFilter,
+        hook: Hook,
+        device: str | None = None,
+        *,
+        exempt: Iterable[Rule] = (),
     ) -> None:
-        tests_ports = any(map(_tests_transport_header, item.rules))
-        reassembles = item.kind is FilterKind.FIREWALL and tests_ports and not item.fragment_rules
-        if reassembles and id(item.rules) not in self._chains:
-            self._add_reassembling_chain(item.rules)
         later = list(_LATER_FRAGMENT.values()) if item.fragment_rules else []
-        self.attach([selection], item.rules, hook, device, exempt=later)
+        self.attach([selection], item.rules, hook, device, exempt=(*exempt, *later))
         if later:
             self.attach([(*selection, *match) for match in later], item.fragment_rules, hook, device)
 
-    def _add_reassembling_chain(self, rules: Sequence[FilterRule]) -> None:
-        """Add a chain in which the later fragments of a datagram are dropped with the first.
-
-        A bridge that tracks connections reassembles a datagram, but this hook sees single fragments.
-        """
-        number = len(self.messages)
-        kind = nft.SetKind(name=f"lost{number}", key_length=_DATAGRAM_KEY_BYTES, key_type=0, is_dynamic=True)
-        self.messages.append(nft.new_set(self._family, self._name, number, kind))
-        remember, is_lost = nft.add_to_set(kind.name, _DROPPED_DATAGRAM_S), nft.in_set(kind.name)
-        drops = [(*_MORE_FRAGMENTS[version], *key, remember) for version, key in _DATAGRAM_KEY.items()]
-        dropped = (nft.go_to(self._new_chain(f"drop{number}", (*drops, self._dropped))),)
-        checks = [
-            (*_LATER_FRAGMENT[version], *key, is_lost, *dropped) for version, key in _DATAGRAM_KEY.items()
-        ]
-        # Linux 6.1 to 6.18 would read unrelated bytes as the ports of a later IPv6 fragment.
-        portless = (rule for rule in rules if not (rule.drops and _tests_transport_header(rule)))
-        later = self._new_chain(
-            f"later{number}", (part for rule in portless for part in _encode(rule, dropped))
-        )
-        checks.append((*_LATER_FRAGMENT[6], nft.go_to(later)))
-        encoded = (part for rule in rules for part in _encode(rule, dropped))
-        self._chains[id(rules)] = self._new_chain(f"rules{len(self._chains)}", (*checks, *encoded))
+    def _new_base_chain(self, hook: Hook, priority: int = _PRIORITY, device: str | None = None) -> str:
+        name = f"hook{len(self.messages)}"
+        self.messages.append(nft.new_chain(self._family, self._name, name, hook, priority, device))
+        return name
 
     def _new_chain(self, name: str, rules: Iterable[Rule]) -> str:
         self.messages.append(nft.new_chain(self._family, self._name, name))
@@ -256,22 +281,18 @@ class FilterTable:
         device: str | None = None,
         *,
         exempt: Iterable[Rule] = (),
+        priority: int = _PRIORITY,
     ) -> None:
         """Apply ``rules`` to the frames at a hook that match one of ``selections`` and none of ``exempt``."""
         if id(rules) not in self._chains:
             encoded = (part for rule in rules for part in _encode(rule, self._dropped))
             self._chains[id(rules)] = self._new_chain(f"rules{len(self._chains)}", encoded)
-        base = f"hook{len(self.messages)}"
-        self.messages.append(nft.new_chain(self._family, self._name, base, hook, _PRIORITY, device))
+        base = self._new_base_chain(hook, priority, device)
         self._append(base, ((*condition, *_ACCEPT) for condition in exempt))
         self._append(base, ((*selection, nft.go_to(self._chains[id(rules)])) for selection in selections))
 
     def _append(self, chain: str, rules: Iterable[Rule]) -> None:
         self.messages += (nft.new_rule(self._family, self._name, chain, rule) for rule in rules)
-
-
-def _tests_transport_header(rule: FilterRule) -> bool:
-    return any(condition.field in _TRANSPORT for condition in rule.conditions)
 
 
 def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:

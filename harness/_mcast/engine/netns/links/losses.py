@@ -13,9 +13,9 @@ Incoming frames are not affected. Delayed frames are handled by ``Relay``.
 """
 
 import socket
-import struct
 from collections.abc import Iterable
 
+from _mcast.net.protocols.fragments import MTU_MARGIN
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from ..linux.drop_log import LOG_DROP
 from ..linux.error_hints import EGRESS_HOOK, FORWARDING
@@ -27,13 +27,14 @@ from ..linux.nft import (
     NFPROTO_NETDEV,
     Base,
     Cmp,
-    Expression,
     Meta,
     Rule,
     compare,
+    compare_number,
     del_table,
     destroy_table,
     egress_table,
+    exceeds,
     mask,
     meta,
     new_chain,
@@ -50,7 +51,6 @@ _ETHERNET_HEADER = 14
 _A_MILLION = 1_000_000
 _DESTINATION_MAC = 0
 _CHAIN = "egress"
-_VLAN_TAG = 4
 _UNUSED_INDEX = 0x7FFFFFFF
 """An interface index that no interface in a lab has."""
 _DROPPED: Rule = (verdict(DROP),)
@@ -118,7 +118,7 @@ def drop_oversized(device: str, far_mtu: int, *, owner: NetlinkSocket, logged: b
     """
     table = f"oversized-{device}"
     dropped, _ = drop_action(unnoticed=True, logged=logged)
-    size = _longer_than(far_mtu + _ETHERNET_HEADER + _VLAN_TAG)
+    size = exceeds(Meta.NFT_META_LEN, far_mtu + _ETHERNET_HEADER + MTU_MARGIN)
     udp = (meta(Meta.NFT_META_L4PROTO), compare(bytes((socket.IPPROTO_UDP,))))
     messages = (
         *destroy_table(NFPROTO_NETDEV, table),
@@ -148,20 +148,12 @@ def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...
         return ()
     size: Rule = ()
     if impairment.larger_than is not None:
-        size = _longer_than(impairment.larger_than + _ETHERNET_HEADER)
+        size = exceeds(Meta.NFT_META_LEN, impairment.larger_than + _ETHERNET_HEADER)
     chance: Rule = ()
     if impairment.loss < 1:
         limit = round(impairment.loss * _A_MILLION)
-        chance = (random_below(_A_MILLION), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_LT))
+        chance = (random_below(_A_MILLION), to_network_order(), compare_number(limit, Cmp.NFT_CMP_LT))
     return tuple((*kind, *size, *chance, *lost) for kind in _KINDS[impairment.kind])
-
-
-def _longer_than(length: int) -> Rule:
-    return meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(length, Cmp.NFT_CMP_GT)
-
-
-def _compare_number(number: int, op: Cmp) -> Expression:
-    return compare(struct.pack("!I", number), op)
 
 
 class Losses:

@@ -9,6 +9,7 @@ NETWORKS = (
     "use a kernel with CONFIG_NET_NS, CONFIG_VETH and CONFIG_BRIDGE_IGMP_SNOOPING (modprobe veth bridge)"
 )
 DATA_PLANE = "use a kernel with CONFIG_NF_TABLES_BRIDGE (modprobe nf_tables nft_meta_bridge)"
+REASSEMBLY = "load br_netfilter or nf_conntrack_bridge (modprobe br_netfilter), or use --backend virtual"
 EGRESS_HOOK = (
     "use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS, CONFIG_NF_TABLES_NETDEV and CONFIG_NFT_NUMGEN"
 )

@@ -153,10 +153,19 @@ def quiet_namespace() -> None:
     """Disable IPv6 and the bridge netfilter hooks in the current thread's namespace."""
     if _NO_IPV6.exists():
         _NO_IPV6.write_text("1", encoding="utf-8")
-    for hook in ("iptables", "ip6tables", "arptables"):
-        path = _BRIDGE_NETFILTER / f"bridge-nf-call-{hook}"
-        if path.exists():
-            path.write_text("0", encoding="utf-8")
+    set_bridge_netfilter(("iptables", "ip6tables", "arptables"), is_on=False)
+
+
+def set_bridge_netfilter(tools: Iterable[str], *, is_on: bool) -> bool:
+    """Set whether the bridges of the current namespace use the given firewalls.
+
+    Return False if br_netfilter is not loaded.
+    """
+    if not _BRIDGE_NETFILTER.exists():
+        return False
+    for tool in tools:
+        (_BRIDGE_NETFILTER / f"bridge-nf-call-{tool}").write_text(str(int(is_on)), encoding="utf-8")
+    return True
 
 
 def raise_fd_limit(needed: int = 0) -> int:

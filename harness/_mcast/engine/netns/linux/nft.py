@@ -16,6 +16,7 @@ from enum import IntEnum
 from _mcast.net.sockets.rtnetlink import HEADER
 from .netlink import NLM_F_APPEND, NLM_F_CREATE, NLM_F_DUMP, NLM_F_EXCL, encode_request
 
+NFPROTO_INET = 1
 NFPROTO_NETDEV = 5
 NFPROTO_BRIDGE = 7
 """The number of the nftables bridge table family (linux/netfilter.h)."""
@@ -35,9 +36,6 @@ _BYTEORDER_HTON = 1
 _NG_RANDOM = 1
 _LOOKUP_INVERTED = 1
 _LIMIT_INVERTED = 1
-_DYNSET_UPDATE = 1
-_SET_DYNAMIC = 0x30
-"""NFT_SET_TIMEOUT and NFT_SET_EVAL."""
 _HOUR_S = 3600
 _ELEMENTS_A_MESSAGE = 1000
 """The maximum number of nftables set elements in one netlink message.
@@ -71,7 +69,6 @@ class Regs(IntEnum):
     NFT_REG_1 = 1
     NFT_REG_2 = 2
     NFT_REG_3 = 3
-    NFT_REG32_02 = 10
     NFT_REG32_05 = 13
 
 
@@ -115,14 +112,13 @@ class Hook(IntEnum):
 class SetKind:
     """The definition of an nftables set.
 
-    ``key_type`` and ``byte_order`` affect only how nft(8) prints the keys. Rules can add to a dynamic set.
+    ``key_type`` and ``byte_order`` affect only how nft(8) prints the keys.
     """
 
     name: str
     key_length: int
     key_type: int
     byte_order: int = 0
-    is_dynamic: bool = False
 
 
 class Base(IntEnum):
@@ -207,6 +203,16 @@ def to_network_order() -> Expression:
     return expression("byteorder", Regs.NFT_REG_1, Regs.NFT_REG_1, _BYTEORDER_HTON, 4, 4)
 
 
+def compare_number(number: int, op: Cmp) -> Expression:
+    """Like ``compare``, but for a 32-bit number."""
+    return compare(struct.pack("!I", number), op)
+
+
+def exceeds(key: Meta, limit: int) -> Rule:
+    """Return nftables expressions that match if a packet's length or mark is greater than ``limit``."""
+    return meta(key), to_network_order(), compare_number(limit, Cmp.NFT_CMP_GT)
+
+
 def random_below(limit: int) -> Expression:
     """Return an nftables expression that loads a random number from 0 to ``limit`` (exclusive).
 
@@ -223,12 +229,6 @@ def in_set(name: str, *, inverted: bool = False) -> Expression:
     """
     flags = _LOOKUP_INVERTED if inverted else None
     return expression("lookup", name, Regs.NFT_REG_1, None, None, flags)
-
-
-def add_to_set(name: str, timeout_s: int) -> Expression:
-    """Return an nftables expression that adds the key that starts at register 1 to a dynamic set."""
-    timeout = struct.pack(">Q", timeout_s * 1000)
-    return expression("dynset", name, None, _DYNSET_UPDATE, Regs.NFT_REG_1, None, timeout)
 
 
 def faster_than(rate_per_s: float, burst: int) -> Expression:
@@ -350,7 +350,7 @@ def new_set(family: int, table: str, number: int, kind: SetKind) -> bytes:
     """Return the message that creates a set. ``number`` identifies the set within the transaction."""
     # Only nft(8) reads the last attribute, to print elements. It holds the byte order as a TLV.
     printed = struct.pack("=BBI", 0, 4, kind.byte_order)
-    key = _SET_DYNAMIC if kind.is_dynamic else 0, kind.key_type, kind.key_length
+    key = 0, kind.key_type, kind.key_length
     body = attributes(table, kind.name, *key, *(None,) * 4, number, None, None, printed)
     return message(_Message.NEW_SET, family, body, NLM_F_CREATE | NLM_F_EXCL)
 

@@ -57,6 +57,8 @@ Uses = dict[SetKey, int]
 """Maps each nftables set key to its reference count, or to a change in that count."""
 
 _TRAP_PRIORITY = -300
+_EGRESS_PRIORITY = -5
+"""With br_netfilter, IP packets skip a chain of priority 0."""
 _SETS = {kind.name: kind for layer in LAYERS.values() for kind in sets_of(layer)}
 _REFUSED = frozenset(layer.name(SetName.REFUSED) for layer in LAYERS.values())
 _REGISTERED = frozenset(
@@ -83,7 +85,7 @@ def _installation(dialects: tuple[Dialect, ...]) -> tuple[bytes, ...]:
         new_table(NFPROTO_BRIDGE, TABLE),
         *(new_set(NFPROTO_BRIDGE, TABLE, number, kind) for number, kind in enumerate(sets, 1)),
         new_chain(NFPROTO_BRIDGE, TABLE, TRAP, Hook.PREROUTING, _TRAP_PRIORITY),
-        new_chain(NFPROTO_BRIDGE, TABLE, EGRESS_ACL, Hook.FORWARD),
+        new_chain(NFPROTO_BRIDGE, TABLE, EGRESS_ACL, Hook.FORWARD, _EGRESS_PRIORITY),
     ]
     for layer in layers:
         messages += [_rule(TRAP, (*condition, verdict(DROP))) for condition in layer.traps]

@@ -108,6 +108,8 @@ class InitialJoins:
         outside = [(host, stream) for host, stream in self._joins if host.switch not in carriers]
         underlay = [(host, stream) for host, stream in self._joins if host.switch in carriers]
         self._devices.keep_reports_from_nodes(True, except_on=carriers)
+        # Building a lab can block for seconds. The timers that became due meanwhile show no host load.
+        self._loop.run_until(self._loop.now())
         self._loop.worst_late_s = 0.0
         self._devices.join_own_groups()
         if any(

@@ -1,0 +1,67 @@
+"""Find the datagrams that a bridge's firewall delivers in other packets than those of their sender.
+
+Neither the model nor a lab changes the packets at a ``forward_firewall``, so both drop these datagrams.
+"""
+
+from itertools import pairwise
+
+from _mcast.analysis.explanation.network_state import NetworkState
+from _mcast.analysis.explanation.routed_path import crossed_links
+from _mcast.analysis.explanation.subject import TracedDatagram
+from _mcast.analysis.explanation.trace import hops_between
+from _mcast.analysis.observations.history import History
+from _mcast.net.protocols.fragments import MTU_MARGIN
+from _mcast.plan.settings.hosts import with_ipv6_hosts
+from _mcast.plan.types.filters import LimitEffect
+from _mcast.plan.types.model import Expectation
+from ..host_load import end_time_s
+from .later_fragments import evaluated_flows
+
+_LIMIT = (
+    "a real bridge like {} can deliver the datagrams from {} to {}, because its firewall {}; only a bridge "
+    'from "linux" commands reproduces this'
+)
+
+
+def describe_fragment_limit(history: History, expectation: Expectation) -> str:
+    """Describe an evaluated flow that a real bridge may deliver although the run drops it, or return ""."""
+    if not any(item.limit for switch in history.plan.switches_ever for item in switch.filters):
+        return ""
+    at_s = end_time_s(expectation)
+    for flow in evaluated_flows(history, expectation):
+        own = history
+        if flow.stream.number == history.unused_stream_number:  # the datagrams of a program
+            own = history.with_datagram(with_ipv6_hosts(history.plan), flow.stream, (), has_arrived=False)
+        network = NetworkState(own, at_s)
+        for receiver in flow.receivers:
+            case = TracedDatagram(
+                network=network,
+                stream=flow.stream,
+                sender=flow.sender,
+                receiver=receiver,
+                at_s=at_s,
+                tracer=hops_between,
+            )
+            if limit := _describe_change(case):
+                return limit
+    return ""
+
+
+def _describe_change(case: TracedDatagram) -> str:
+    network, packet = case.network, case.to_packet(case.fragments)
+    links = [link for _, link in crossed_links(case)]
+    for index, (incoming, outgoing) in enumerate(pairwise(links), 1):
+        switch = network.switches.get(incoming.far.device)
+        for item in switch.filters if switch else ():
+            if not (item.limit and incoming.far.port in item.ingress and outgoing.near.port in item.egress):
+                continue
+            mtu = min(network.mtu(end) for link in links[index:] for end in (link.near, link.far))
+            is_whole = item.limit.datagram_size and item.limit.causes(LimitEffect.DROPPED, packet)
+            change = ""
+            if is_whole and packet.size <= mtu + MTU_MARGIN:
+                change = "forwards each of them as one packet"
+            elif item.limit.causes(LimitEffect.DIVIDED, packet):
+                change = "divides their fragments"
+            if change:
+                return _LIMIT.format(incoming.far.device, case.sender, case.receiver, change)
+    return ""
