@@ -64,10 +64,9 @@ _MLAG_REASON = (
 def find_failing_bond_timers(variations: Variations) -> Iterator[Assumption]:
     """Yield a counterexample for each failure with another phase of a timer. Raises KeyboardInterrupt."""
     plan = variations.plan
-    if _may_time_out(plan):
-        for case, verdict in _failures(variations, _lacp_cases(variations)):
-            reason = _LACP_REASON.format(_LACP_CONDITIONS.get(case, _OTHER_ORDER), verdict.got)
-            yield as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
+    if may_time_out(plan):
+        for case, verdict in _failures(variations, lacp_cases(variations)):
+            yield lacp_counterexample(plan, case, verdict)
         for _, verdict in _failures(variations, _HANDSHAKES):
             if _fails_with_handshake(verdict.expectation):
                 yield as_counterexample(random_outcome(plan, verdict, _HANDSHAKE_REASON, "lacp-timer"))
@@ -75,6 +74,12 @@ def find_failing_bond_timers(variations: Variations) -> Iterator[Assumption]:
         for _, verdict in _failures(variations, (BondCase(has_late_monitor=True),)):
             reason = _MONITOR_REASON.format(verdict.got)
             yield as_counterexample(random_outcome(plan, verdict, reason, "link-monitor"))
+
+
+def lacp_counterexample(plan: Plan, case: BondCase, verdict: Verdict) -> Assumption:
+    """Return the counterexample for a verdict that fails with one of the ``lacp_cases``."""
+    reason = _LACP_REASON.format(_LACP_CONDITIONS.get(case, _OTHER_ORDER), verdict.got)
+    return as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
 
 
 def find_failing_peers(variations: Variations) -> Iterator[Assumption]:
@@ -86,7 +91,7 @@ def find_failing_peers(variations: Variations) -> Iterator[Assumption]:
             yield from (as_counterexample(replace(item, reason=reason)) for item in merged)
 
 
-def _may_time_out(plan: Plan) -> bool:
+def may_time_out(plan: Plan) -> bool:
     """Return whether a plan has LACP, and a step that drops all frames on some link."""
     switches = (*plan.switches, *(switch for action in plan.actions for switch in action.switches))
     has_lacp = any(bond.options.runs_lacp for bond in plan.bonds)
@@ -105,7 +110,7 @@ def _fails_with_handshake(expectation: Expectation) -> bool:
     return isinstance(expectation, ExpectMatrix | ExpectHeal | ExpectStop)
 
 
-def _lacp_cases(variations: Variations) -> Iterator[BondCase]:
+def lacp_cases(variations: Variations) -> Iterator[BondCase]:
     """Yield the extremes of LACP's timers, and then each set of silent members that can be removed first."""
     yield from _LACP_CONDITIONS
     impairments = (item for end in variations.plan.impaired_ever for item in end.impairments)
@@ -160,9 +165,15 @@ def _describe_peer_failures(variations: Variations) -> Iterator[str]:
 
 def _predict_cases(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tuple[BondCase, Outcome]]:
     """Yield the outcome of each case that changes the plan. Raises ScenarioError."""
+    for case, plan in plan_cases(variations, cases):
+        yield case, predict_or_interrupt(plan, verdicts_only=True).outcome
+
+
+def plan_cases(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tuple[BondCase, Plan]]:
+    """Yield each case that leads to a new plan, with that plan. Raises ScenarioError."""
     tried = [variations.plan]
     for case in cases:
         plan = _plan_case(variations, case)
         if plan not in tried:
             tried.append(plan)
-            yield case, predict_or_interrupt(plan, verdicts_only=True).outcome
+            yield case, plan

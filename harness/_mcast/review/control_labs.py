@@ -4,6 +4,7 @@ A control is evaluated on the records of its fault or of another control if that
 gets a separate lab, which starts beside its fix if the need for it is known in advance.
 """
 
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
@@ -43,15 +44,16 @@ class ControlLabs:
 
     def start_beside(self, key: str, folder: Path) -> None:
         """Queue the foreseen controls of a fix that has just started in ``folder``."""
-        self._start(key, self._foreseen.pop(key, []), folder)
+        self.start(key, self._foreseen.pop(key, []), folder)
 
     def start_after(self, key: str, fix: Outcome) -> None:
         """Queue the open controls of a fix that has just ended, before the caller waits for that fix."""
         request = self._requests.get(key)
         if request is not None and request.variant is not None and fix.folder is not None:
-            self._start(key, plan_lab_controls(request.variant, fix.plan, fix.review), fix.folder)
+            self.start(key, plan_lab_controls(request.variant, fix.plan, fix.review), fix.folder)
 
-    def _start(self, key: str, controls: list[Plan], folder: Path) -> None:
+    def start(self, key: str, controls: Iterable[Plan], folder: Path) -> None:
+        """Queue the labs that the review of the run ``key`` needs, below ``folder``."""
         for control in controls:
             lab = self._find(key, control) or self._enqueue(key, control, folder)
             if lab in self._users:

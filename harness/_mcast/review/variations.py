@@ -18,7 +18,7 @@ from _mcast.scenario.loader import LoadedVariant, revise_variant
 Path = tuple[str, ...]
 """The keys that lead to a setting in a scenario."""
 _LAB_ACTIONS = frozenset({ActionKind.LINUX, ActionKind.RELOAD_COROSYNC, ActionKind.MOVE_ADDRESS})
-_LAB_EXPECTATIONS = ExpectProgram, ExpectConnections
+LAB_EXPECTATIONS = ExpectProgram, ExpectConnections
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +80,7 @@ def without_software(plan: Plan) -> Plan:
         programs=(),
         connections=(),
         actions=tuple(action for action in plan.actions if action.kind not in _LAB_ACTIONS),
-        expectations=tuple(item for item in plan.expectations if not isinstance(item, _LAB_EXPECTATIONS)),
+        expectations=tuple(item for item in plan.expectations if not isinstance(item, LAB_EXPECTATIONS)),
     )
 
 

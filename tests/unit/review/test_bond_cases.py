@@ -6,6 +6,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode as Code
 from _mcast.engine.runner.predict import predict
+from _mcast.review.bond_cases import lacp_cases
 from _mcast.review.excess_losses import find_excess_losses
 from _mcast.review.other_runs import with_failing_run
 from _mcast.review.variations import Variations
@@ -126,6 +127,20 @@ def test_any_of_three_silent_members_can_be_removed_first(from_s, is_withheld):
     expectation = {"by": "multicast", "from": f"{from_s}s", "result": "all"}
     codes = withholding_codes(network, expectation, feed, timeline=timeline, duration="130s")
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
+def test_cases_cover_every_pair_of_four_silent_members():
+    bond = {"mode": "802.3ad", "on": ["a"] * 3}
+    nodes = {"n1": {"bond": bond}, "n2": {"bond": bond}}
+    members = ("n1.eno1", "n1.eno2", "n2.eno1", "n2.eno2")
+    variant, plan = planned(
+        network={"switches": {"a": {"profile": "unmanaged"}}, "nodes": nodes},
+        traffic={"feed": MESH},
+        timeline=[{"at": "10s", "silence": {"between": [member, "a"]}} for member in members],
+        duration="130s",
+    )
+    opposite = {case.opposite_members for case in lacp_cases(Variations(variant, plan))}
+    assert sorted(map(len, opposite)) == [0, *[1] * 4, *[2] * 6]
 
 
 @pytest.mark.slow

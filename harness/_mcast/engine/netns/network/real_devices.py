@@ -113,6 +113,8 @@ class RealDevices:
         plan = self._plan
         if not self._possible:
             return _OTHER_WIRING
+        if plan.replays_bonds:
+            return "the review has selected the phase of their timers"
         if plan.configure_steps:
             return "the scenario has configure steps"
         if bond.has_mixed_rates:
