@@ -97,6 +97,7 @@ def assert_like_real_bridge(outcome, case):
     else:
         assert outcome.exit_code == bool(case.cause)
         assert case.cause in verdict.cause
+        assert verdict.explanation is None or verdict.explanation.hops[-1].passes
 
 
 def scenario(case, version, *, is_real=False):

@@ -42,7 +42,7 @@ def with_reassembly(case: TracedDatagram, hop: Hop, delivered: bool | None) -> H
         return replace(hop, because=(why,), cause=sentences(case.network, hop.cause, why))
     may_have_other_limit = delivered is not False and describe_changers(case, case.receiver)
     if case.stream.group.version == 6 or may_have_other_limit or not _exceeds_distance(case, impaired):
-        return _with_bridge_memory(case, hop) if delivered is False and not hop.unknown else hop
+        return hop
     link, impairment = max(impaired, key=lambda item: _reordering_s(item[1]))
     because = f"the link {link} reorders fragments ({impairment})"
     why = (
@@ -55,9 +55,12 @@ def with_reassembly(case: TracedDatagram, hop: Hop, delivered: bool | None) -> H
     return replace(hop, passes=None, why=why, because=(because,), cause=cause)
 
 
-def _with_bridge_memory(case: TracedDatagram, hop: Hop) -> Hop:
-    """Name the reassembly memory of a bridge on the path. The kernel does not show its use for IPv6."""
-    if not (bridge := _reassembling_bridge(case)):
+def with_bridge_memory(case: TracedDatagram, hop: Hop) -> Hop:
+    """Add a bridge's reassembly memory to the receiver's hop, for a loss that nothing else explains.
+
+    A lab cannot record this memory, because the kernel does not show its use for IPv6.
+    """
+    if len(case.fragments) == 1 or not (bridge := _reassembling_bridge(case)):
         return hop
     why = (
         f"is behind {bridge}, whose firewall tracks connections and drops all fragments while incomplete "

@@ -28,7 +28,7 @@ from .changed_settings import CITATION_PREFIX
 from .configured_names import with_chassis_names, with_configured_names
 from .filters import explain_partition, filter_hop
 from .firewalls import describe_programs, trace_linux_state
-from .fragments import describe_fragment_loss, with_reassembly
+from .fragments import describe_fragment_loss, with_bridge_memory, with_reassembly
 from .hosts import receiver_hop, sender_hop
 from .lab_hosts.bridges import joining_hosts
 from .lab_hosts.findings import HOST_KINDS, with_unplanned_state
@@ -324,7 +324,10 @@ def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Ho
     reached = _reaches(tuple(hops))
     unwanted = explain_not_wanted(case)
     last = receiver_hop(networks(between)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered)
-    return (*hops, with_reassembly(between, last, delivered))
+    last = with_reassembly(between, last, delivered)
+    if delivered is False and all(hop.passes and not hop.unknown for hop in (*hops, last)):
+        last = with_bridge_memory(between, last)
+    return (*hops, last)
 
 
 def hops_between(case: TracedDatagram) -> Iterator[Hop]:

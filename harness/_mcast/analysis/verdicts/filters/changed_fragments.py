@@ -25,15 +25,18 @@ _LIMIT = (
 
 def describe_fragment_limit(history: History, expectation: Expectation) -> str:
     """Describe an evaluated flow that a real bridge may deliver although the run drops it, or return ""."""
-    if not any(item.limit for switch in history.plan.switches_ever for item in switch.filters):
+    plan, at_s = history.plan, end_time_s(expectation)
+    effects = {item.limit.effect for switch in plan.switches_ever for item in switch.filters if item.limit}
+    if not effects:
         return ""
-    at_s = end_time_s(expectation)
     for flow in evaluated_flows(history, expectation):
         own = history
         if flow.stream.number == history.unused_stream_number:  # the datagrams of a program
-            own = history.with_datagram(with_ipv6_hosts(history.plan), flow.stream, (), has_arrived=False)
+            own = history.with_datagram(with_ipv6_hosts(plan), flow.stream, (), has_arrived=False)
         network = NetworkState(own, at_s)
         for receiver in flow.receivers:
+            if LimitEffect.DIVIDED not in effects and flow.stream.size > plan.host(receiver).mtu:
+                continue  # the receiver would drop the unfragmented datagram
             case = TracedDatagram(
                 network=network,
                 stream=flow.stream,
@@ -51,8 +54,9 @@ def _describe_change(case: TracedDatagram) -> str:
     network, packet = case.network, case.to_packet(case.fragments)
     links = [link for _, link in crossed_links(case)]
     for index, (incoming, outgoing) in enumerate(pairwise(links), 1):
-        switch = network.switches.get(incoming.far.device)
-        for item in switch.filters if switch else ():
+        if (switch := network.switches.get(incoming.far.device)) is None:
+            continue
+        for item in switch.filters:
             if not (item.limit and incoming.far.port in item.ingress and outgoing.near.port in item.egress):
                 continue
             mtu = min(network.mtu(end) for link in links[index:] for end in (link.near, link.far))
@@ -63,5 +67,5 @@ def _describe_change(case: TracedDatagram) -> str:
             elif item.limit.causes(LimitEffect.DIVIDED, packet):
                 change = "divides their fragments"
             if change:
-                return _LIMIT.format(incoming.far.device, case.sender, case.receiver, change)
+                return _LIMIT.format(switch.chassis, case.sender, case.receiver, change)
     return ""
