@@ -406,7 +406,7 @@ def test_nft_lists_expected_data_plane_ruleset() -> None:
                 pytest.skip("the program nft is not installed")
     assert 'elements = { "p2" . 239.192.0.1 }' in text
     assert 'elements = { "p4" }' in text
-    assert "hook forward priority 0" in text
+    assert "hook forward priority -5" in text
     assert "meta protocol ip goto igmp_acl" in text
     assert text.count("accept\n") == 4
     assert text.count(" drop\n") == 2
