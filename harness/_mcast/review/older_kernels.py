@@ -14,14 +14,13 @@ from _mcast.plan.resolve.device_names import chassis_of
 from _mcast.plan.snooping_settings import change_linux_bridges, snooping_configurations
 from _mcast.plan.types.model import Plan
 from _mcast.verdict.counterexamples import as_counterexample
+from .other_seeds import MAX_SEEDS
 from .variations import failed_expectations
 
 _REASON = (
     "this expectation can fail on Linux 6.1 and 6.12, where the queries of {} misstate a max response time "
     "above 12.7 s (32.7 s in MLDv2) and a query interval above 127 s; use shorter times, IGMPv2 or MLDv1"
 )
-_SEEDS = 6
-"""The number of seeds to try, because the hosts' random delays decide whether a membership expires."""
 
 
 def find_failing_kernels(plan: Plan) -> Iterator[Assumption]:
@@ -58,7 +57,8 @@ def _with_older_encoding(config: SnoopingConfig) -> SnoopingConfig:
 
 
 def _failing_line(plan: Plan) -> int | None:
-    for seed in range(plan.seed, plan.seed + _SEEDS):
+    """Try many seeds, because the hosts then delay their reports at random for up to several minutes."""
+    for seed in range(plan.seed, plan.seed + MAX_SEEDS):
         if failed := failed_expectations(predict_or_interrupt(replace(plan, seed=seed)).outcome):
             return failed[0].where.line
     return None

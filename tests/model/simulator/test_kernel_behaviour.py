@@ -204,6 +204,21 @@ def test_model_declines_multicast_that_balance_alb_disturbs(devices, stream):
     assert "--backend virtual" in str(outcome.error)
 
 
+@pytest.mark.parametrize(("members", "is_declined"), [("[a, b]", True), ("[a, a]", False)])
+def test_model_declines_a_balance_alb_sender_on_two_switches_that_snoop(members, is_declined):
+    outcome = predicted(f"""
+        scenario: A reduced case
+        network:
+          bridges: {{a: {{}}, b: {{}}}}
+          links: [[a, b]]
+          nodes: {{src: {{bond: {{mode: balance-alb, on: {members}}}}}, rx: {{on: a}}}}
+        traffic: {{feed: {{{IPV4}, senders: src, receivers: rx}}}}
+        expect: [{{deliver: feed, result: all}}]
+        duration: 20s
+    """)
+    assert outcome.status is (None if is_declined else Status.PASSED)
+
+
 def test_model_predicts_ipv4_multicast_that_a_balance_alb_bridge_only_receives():
     outcome = predicted(f"""
         scenario: A reduced case

@@ -134,20 +134,31 @@ def _balanced_multicast(plan: Plan) -> Iterator[str]:
 
     The load of the last 10 s decides which member carries a group (bond_xmit_alb_slave_get). A bridge then
     receives its own datagrams again, and an MLD report moves the membership to a standby member.
+    If a sender's members lead to different switches, its datagrams can meet other snooping tables.
     """
     if not plan.bonds:
         return
     affected: set[str] = set()
+    senders: set[str] = set()
     for stream in plan.streams:
         if stream.cast is Cast.MULTICAST:
+            senders.update(stream.senders)
             affected.update(switch.name for switch in plan.switches if _may_send(plan, switch.name, stream))
             affected.update(stream.receivers if stream.group.version == 6 else ())
     for bond in plan.bonds:
-        if bond.options.mode == BondMode.BALANCE_ALB and bond.end.device in affected:
+        if bond.options.mode != BondMode.BALANCE_ALB:
+            continue
+        switches = {link.b[0] for link in plan.links if link.a[0] == bond.far_end.device}
+        has_other_path = bond.end.device in senders and len(switches) > 1
+        if bond.end.device in affected or (has_other_path and _has_snooping(plan)):
             yield (
                 f"{bond.owner}: the model cannot predict which member of a balance-alb bond sends multicast; "
                 "run the scenario in a lab with --backend virtual"
             )
+
+
+def _has_snooping(plan: Plan) -> bool:
+    return any(config.snooping for _, config in snooping_configurations(plan))
 
 
 def _may_send(plan: Plan, bridge: str, stream: PlanStream) -> bool:
