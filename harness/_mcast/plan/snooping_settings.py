@@ -27,3 +27,8 @@ def change_linux_bridges(plan: Plan, change: Callable[[SnoopingConfig], Snooping
     switches = tuple(replace(switch, behaviour=changed(switch.behaviour)) for switch in plan.switches)
     actions = tuple(replace(action, behaviour=changed(action.behaviour)) for action in plan.actions)
     return replace(plan, switches=switches, actions=actions)
+
+
+def has_snooping(plan: Plan) -> bool:
+    """Return whether any switch snoops at any time."""
+    return any(config.snooping for _, config in snooping_configurations(plan))

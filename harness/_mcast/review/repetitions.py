@@ -18,7 +18,7 @@ from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import Prediction, predict_or_interrupt
 from _mcast.engine.runner.sensitivity import is_predictable
 from _mcast.errors import HarnessError
-from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.snooping_settings import has_snooping
 from _mcast.plan.types.model import Cast, Plan
 from _mcast.plan.workloads.probe_replies import all_reply_streams
 from .late_timers import with_late_timers
@@ -108,7 +108,7 @@ def repetition_assumptions(plan: Plan, batch: Batch) -> tuple[Assumption, ...]:
 def _depends_on_snooping(plan: Plan) -> bool:
     streams = (*plan.streams, *all_reply_streams(plan))
     has_multicast = any(stream.cast is Cast.MULTICAST for stream in streams)
-    return has_multicast and any(config.snooping for _, config in snooping_configurations(plan))
+    return has_multicast and has_snooping(plan)
 
 
 def _other_seeds(plan: Plan) -> Iterator[tuple[str, Plan]]:

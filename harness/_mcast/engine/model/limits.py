@@ -6,7 +6,7 @@ from _mcast.name_matching import format_names
 from _mcast.net.protocols.bridge_table import MAX_BRIDGE_SOURCES
 from _mcast.net.protocols.firewall.packet import LOOPBACK
 from _mcast.net.wire.membership import Address
-from _mcast.plan.snooping_settings import snooping_configurations
+from _mcast.plan.snooping_settings import has_snooping, snooping_configurations
 from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, Plan, PlanHost, PlanStream
 from _mcast.scenario.sections.bonds import BondMode
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
@@ -150,15 +150,11 @@ def _balanced_multicast(plan: Plan) -> Iterator[str]:
             continue
         switches = {link.b[0] for link in plan.links if link.a[0] == bond.far_end.device}
         has_other_path = bond.end.device in senders and len(switches) > 1
-        if bond.end.device in affected or (has_other_path and _has_snooping(plan)):
+        if bond.end.device in affected or (has_other_path and has_snooping(plan)):
             yield (
                 f"{bond.owner}: the model cannot predict which member of a balance-alb bond sends multicast; "
                 "run the scenario in a lab with --backend virtual"
             )
-
-
-def _has_snooping(plan: Plan) -> bool:
-    return any(config.snooping for _, config in snooping_configurations(plan))
 
 
 def _may_send(plan: Plan, bridge: str, stream: PlanStream) -> bool:
