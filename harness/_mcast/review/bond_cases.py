@@ -76,9 +76,13 @@ def find_failing_bond_timers(variations: Variations) -> Iterator[Assumption]:
             yield as_counterexample(random_outcome(plan, verdict, reason, "link-monitor"))
 
 
-def lacp_counterexample(plan: Plan, case: BondCase, verdict: Verdict) -> Assumption:
-    """Return the counterexample for a verdict that fails with one of the ``lacp_cases``."""
-    reason = _LACP_REASON.format(_LACP_CONDITIONS.get(case, _OTHER_ORDER), verdict.got)
+def lacp_counterexample(plan: Plan, case: BondCase | int, verdict: Verdict) -> Assumption:
+    """Return the counterexample for a verdict that fails in one of the ``lacp_cases``, or with a seed."""
+    if isinstance(case, int):
+        condition = f"LACP's timers have the phase of seed {case}"
+    else:
+        condition = _LACP_CONDITIONS.get(case, _OTHER_ORDER)
+    reason = _LACP_REASON.format(condition, verdict.got)
     return as_counterexample(random_outcome(plan, verdict, reason, "lacp-timer"))
 
 
@@ -97,7 +101,7 @@ def may_time_out(plan: Plan) -> bool:
     has_lacp = any(bond.options.runs_lacp for bond in plan.bonds)
     if not has_lacp and not any(port.lacp for switch in switches for port in switch.ports):
         return False
-    return any(item.effective_loss == 1 for end in plan.impaired_ever for item in end.impairments)
+    return any(end.is_silent for end in plan.impaired_ever)
 
 
 def _fails_with_handshake(expectation: Expectation) -> bool:

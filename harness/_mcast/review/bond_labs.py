@@ -1,62 +1,85 @@
-"""Find a program whose pass depends on the phase of LACP's timers.
+"""Find a pass of a lab that depends on the phase of LACP's timers, where the model cannot.
 
-The model cannot run programs, and the phase of a kernel bond cannot be chosen. Further labs therefore carry
-out the planned reactions of the bonds, at the extremes of their timers.
+The model can run neither programs nor the bonds that a host creates itself. Further labs carry out the
+planned reactions of the bonds, at the extremes of their timers. If the kernel's bond is indispensable, they
+run it in the phases of other seeds.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from itertools import islice
 
-from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.outcome import Outcome
+from _mcast.plan.lacp_phases import PHASES, silences_unplanned_lacp
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.sections.bonds import BondCase
 from .bond_cases import lacp_cases, lacp_counterexample, may_time_out, plan_cases
 from .variations import LAB_EXPECTATIONS, Variations
 
-_MAX_LABS = 8
+_MAX_REPLAYS = 8
+
+StartLabs = Callable[[Iterable[Plan]], None]
+RunLab = Callable[[Plan], Outcome]
 
 
-def plan_timer_labs(variant: LoadedVariant, outcome: Outcome) -> dict[BondCase, Plan]:
-    """Return the labs that the pass of a lab still needs. A withheld pass needs none."""
+def needs_timer_labs(outcome: Outcome) -> bool:
+    """Return whether the pass of a lab may still need further labs. A withheld pass needs none."""
     plan = outcome.plan
-    if outcome.status is not Status.PASSED or outcome.counterexamples or not may_time_out(plan):
+    if outcome.status is not Status.PASSED or outcome.counterexamples:
+        return False
+    return silences_unplanned_lacp(plan) or (may_time_out(plan) and _checks_programs(plan))
+
+
+def with_timer_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs, run: RunLab) -> Outcome:
+    """Run further labs until one withholds the pass. Raises KeyboardInterrupt.
+
+    ``start`` queues labs, and ``run`` waits for the outcome of one lab.
+    """
+    if not needs_timer_labs(outcome):
+        return outcome
+    plan = outcome.plan
+    needs_kernel_bond = silences_unplanned_lacp(plan)
+    if replays := _plan_replays(Variations(variant, plan)):
+        usual = replace(plan, replays_bonds=True)
+        start((usual, *replays.values()))
+        replayed = run(usual)
+        if replayed.interrupted:
+            return outcome.as_interrupted()
+        if replayed.status is Status.PASSED:
+            outcome = _with_labs(outcome, replays, run)
+        else:  # a program or command needs the kernel's bond, for example to read its state
+            needs_kernel_bond = True
+    if not needs_kernel_bond or not needs_timer_labs(outcome):
+        return outcome
+    others = {seed: replace(plan, seed=seed) for seed in range(plan.seed + 1, plan.seed + PHASES)}
+    start(others.values())
+    return _with_labs(outcome, others, run)
+
+
+def _checks_programs(plan: Plan) -> bool:
+    return any(isinstance(item, LAB_EXPECTATIONS) for item in plan.expectations)
+
+
+def _plan_replays(variations: Variations) -> dict[BondCase, Plan]:
+    if not _checks_programs(variations.plan):
         return {}
-    if not any(isinstance(item, LAB_EXPECTATIONS) for item in plan.expectations):
-        return {}
-    variations = Variations(variant, plan)
-    cases = islice(plan_cases(variations, lacp_cases(variations)), _MAX_LABS)
+    cases = islice(plan_cases(variations, lacp_cases(variations)), _MAX_REPLAYS)
     return {case: replace(varied, replays_bonds=True) for case, varied in cases}
 
 
-def with_timer_labs(outcome: Outcome, labs: dict[BondCase, Plan], run: Callable[[Plan], Outcome]) -> Outcome:
-    """Use ``run`` for the labs until one withholds the pass. Raises KeyboardInterrupt.
-
-    A program or command that needs the kernel's bond fails in all these labs, so a failure counts only if
-    such a lab does not have it with the usual phase.
-    """
+def _with_labs[Case: BondCase | int](outcome: Outcome, labs: Mapping[Case, Plan], run: RunLab) -> Outcome:
+    """Add a counterexample for each expectation that a lab does not meet, until one withholds the pass."""
     for case, plan in labs.items():
         varied = run(plan)
-        if varied.status is Status.PASSED:
-            continue
-        usual = run(replace(outcome.plan, replays_bonds=True))
-        if varied.interrupted or usual.interrupted:
+        if varied.interrupted:
             return outcome.as_interrupted()
-        if varied.status is None and usual.status is not None:
+        if varied.status is None:
             return replace(outcome, status=None, error=varied.error)
-        found = [lacp_counterexample(outcome.plan, case, item) for item in _changed_verdicts(varied, usual)]
+        unmet = (verdict for verdict in varied.verdicts if verdict.status is not Status.PASSED)
+        found = [lacp_counterexample(plan, case, verdict) for verdict in unmet]
         outcome = replace(outcome, review=replace(outcome.review, doubts=(*outcome.review.doubts, *found)))
         if outcome.counterexamples:
             break
     return outcome
-
-
-def _changed_verdicts(varied: Outcome, usual: Outcome) -> Iterator[Verdict]:
-    """Yield the verdicts that the model cannot review, and that only the other phase keeps from passing."""
-    failing = {verdict.expectation for verdict in usual.verdicts if verdict.status is Status.FAILED}
-    for verdict in varied.verdicts:
-        is_of_lab = isinstance(verdict.expectation, LAB_EXPECTATIONS)
-        if is_of_lab and verdict.status is not Status.PASSED and verdict.expectation not in failing:
-            yield verdict

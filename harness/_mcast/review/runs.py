@@ -24,9 +24,8 @@ from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import preload, run_plan
 from _mcast.errors import HarnessError, LabError
 from _mcast.plan.types.model import Plan
-from _mcast.scenario.sections.bonds import BondCase
 from .assess import NO_AUDIT, Audit
-from .bond_labs import plan_timer_labs, with_timer_labs
+from .bond_labs import needs_timer_labs, with_timer_labs
 from .checks import with_completed_review, with_review
 from .conclusion import conclude
 from .control_labs import ControlLabs, allows_lab_controls
@@ -137,7 +136,7 @@ class Runs:
             self._listen(event)
             if isinstance(event, PhaseEntered) and event.folder is not None and not self._is_closed:
                 self._controls.start_beside(event.key, event.folder)
-        elif not (event.outcome.review.open_controls or self._plan_timer_labs(event.key, event.outcome)):
+        elif not (event.outcome.review.open_controls or needs_timer_labs(event.outcome)):
             self._finish(event.key, event.outcome)
         elif not self._is_closed:
             self._controls.start_after(event.key, event.outcome)
@@ -157,15 +156,8 @@ class Runs:
         assert self._controls is not None
         run = partial(self._controls.run, key, outcome)
         outcome = with_completed_review(outcome, request.variant, run)
-        if labs := self._plan_timer_labs(key, outcome):
-            self._controls.start(key, labs.values(), outcome.folder or request.parent)
-        return with_timer_labs(outcome, labs, run)
-
-    def _plan_timer_labs(self, key: str, outcome: Outcome) -> dict[BondCase, Plan]:
-        request = self._labs[key]
-        if request.variant is None or not allows_lab_controls(request):
-            return {}
-        return plan_timer_labs(request.variant, outcome)
+        start = partial(self._controls.start, key, folder=outcome.folder or request.parent)
+        return with_timer_labs(outcome, request.variant, start, run)
 
     def _compute(self, key: str, request: RunRequest) -> Outcome:
         preload(request)

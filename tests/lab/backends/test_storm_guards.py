@@ -51,6 +51,28 @@ variants:
   native: {network: {spanning_tree: {native: on}}, accept: [{code: host-load, why: The storm delays the
   lab.}]}
 """
+SILENT_UNTIL_THE_END = """\
+scenario: An ARP monitor keeps flooding a ring whose link is still silent when the lab ends
+source: a test
+duration: 25s
+network:
+  spanning_tree: {root: sw1, native: on}
+  switches: {sw: {count: 3, profile: linux-bridge, snooping: off, stp: {forward_delay: 4s, max_age: 6s}}}
+  nodes:
+    n: {count: 2, on: [sw1, sw2]}
+    noisy:
+      nics: {e1: {on: sw3, address: 10.9.9.1/24}}
+      linux:
+        managed: off
+        commands:
+          - ip link add name bond0 up type bond mode active-backup arp_interval 10 arp_ip_target 10.9.9.9
+          - ip link set e1 master bond0
+          - ip address add 10.9.9.1/24 dev bond0
+  links: [[sw1, sw2], [sw2, sw3], [sw1, sw3]]
+traffic: {ping: {mesh: n, group: 239.1.1.1}}
+timeline: [{at: 2s, silence: {between: [sw1, sw2]}}]
+expect: [{deliver: ping, from: 3s, until: 12s, result: none}, {deliver: ping, from: 20s, result: all}]
+"""
 
 
 def run(tmp_path, text, variant="base"):
@@ -75,3 +97,8 @@ def test_both_trees_bypass_a_silent_link_and_survive_its_repair(tmp_path, varian
     outcome = run(tmp_path, SILENT_LINK, variant)
     assert outcome.exit_code is ExitCode.PASSED
     assert sum(isinstance(record, Remark) for record in load(outcome.folder).records) == storms
+
+
+def test_teardown_ends_while_frames_cross_a_ring_with_a_silent_link(tmp_path):
+    outcome = run(tmp_path, SILENT_UNTIL_THE_END)
+    assert outcome.exit_code is ExitCode.PASSED

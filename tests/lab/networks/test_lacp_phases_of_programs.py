@@ -12,15 +12,15 @@ pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 SCENARIO = """\
 scenario: A receiver waits for the removal of a silent member
 duration: 130s
+seed: {seed}
 network:
   switches: {{sw: {{profile: unmanaged}}}}
   nodes:
     a: {{bond: {{mode: 802.3ad, on: [sw, sw]}}}}
     b: {{on: sw, address: 10.77.0.9}}
 programs:
-  sender: {{on: a, run: [{python}, {folder}/send.py]}}
+  sender: {{on: a, run: [sh, -c, "{check} && exec {python} {folder}/send.py"]}}
   receiver: {{on: b, run: [{python}, -u, {folder}/receive.py, "{timeout_s}"]}}
-  inspector: {{on: a, run: [sh, -c, "cat /proc/net/bonding/*"], may_exit: true}}
 timeline: [{{at: 10s, silence: {{between: [a.{member}, sw]}}}}]
 expect: [{expectation}]
 """
@@ -44,28 +44,36 @@ while True:
 """
 SURVIVES = "{never_prints: receiver, line: timed out}"
 TIMES_OUT = "{prints: receiver, line: timed out}"
-HAS_KERNEL_BOND = "{prints: inspector, line: Bonding Mode}"
+NEEDS_KERNEL_BOND = "cat /proc/net/bonding/*"
 
 
-@pytest.mark.parametrize(
-    ("member", "timeout_s", "expectation", "is_withheld"),
-    [
-        ("eno2", 92, SURVIVES, True),
-        ("eno2", 110, SURVIVES, False),
-        ("eno1", 30, SURVIVES, False),
-        ("eno2", 70, TIMES_OUT, True),
-        ("eno2", 50, TIMES_OUT, False),
-        ("eno2", 110, HAS_KERNEL_BOND, False),
-    ],
-    ids=["late-removal", "long-timeout", "unused-member", "early-removal", "short-timeout", "needs-bond"],
-)
-def test_pass_is_withheld_only_if_another_phase_fails(tmp_path, member, timeout_s, expectation, is_withheld):
+def run(tmp_path, timeout_s, expectation, *, member="eno2", check="true", seed=1):
     (tmp_path / "send.py").write_text(SEND)
     (tmp_path / "receive.py").write_text(RECEIVE)
     file = tmp_path / "phases.scenario.yaml"
-    values = {"member": member, "timeout_s": timeout_s, "expectation": expectation}
-    file.write_text(SCENARIO.format(python=sys.executable, folder=tmp_path, **values))
-    outcome = run_scenario(file, backend="virtual", folder=tmp_path, allow_programs=True)
+    values = {"member": member, "timeout_s": timeout_s, "expectation": expectation, "check": check}
+    file.write_text(SCENARIO.format(python=sys.executable, folder=tmp_path, seed=seed, **values))
+    return run_scenario(file, backend="virtual", folder=tmp_path, allow_programs=True)
+
+
+def test_first_lab_has_the_latest_removal(tmp_path):
+    assert run(tmp_path, 95, SURVIVES).status is Status.FAILED
+
+
+@pytest.mark.parametrize(
+    ("timeout_s", "expectation", "options", "is_withheld"),
+    [
+        pytest.param(92, SURVIVES, {"seed": 2}, True, id="late-removal"),
+        pytest.param(110, SURVIVES, {}, False, id="long-timeout"),
+        pytest.param(30, SURVIVES, {"member": "eno1"}, False, id="unused-member"),
+        pytest.param(70, TIMES_OUT, {}, True, id="early-removal"),
+        pytest.param(50, TIMES_OUT, {}, False, id="short-timeout"),
+        pytest.param(80, TIMES_OUT, {"check": NEEDS_KERNEL_BOND}, True, id="early-removal-by-kernel"),
+        pytest.param(110, SURVIVES, {"check": NEEDS_KERNEL_BOND}, False, id="long-timeout-by-kernel"),
+    ],
+)
+def test_pass_is_withheld_only_if_another_phase_fails(tmp_path, timeout_s, expectation, options, is_withheld):
+    outcome = run(tmp_path, timeout_s, expectation, **options)
     assert outcome.status is Status.PASSED
-    causes = [item.parameter("cause") for item in outcome.counterexamples]
-    assert causes == (["lacp-timer"] if is_withheld else [])
+    causes = {item.parameter("cause") for item in outcome.counterexamples}
+    assert causes == ({"lacp-timer"} if is_withheld else set())

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 
 from ..protocols.firewall.packet import VRRP
 from ..wire import ipv6, mld, probe
-from ..wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, VLAN_ETHERTYPES
+from ..wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_SLOW_PROTOCOLS, VLAN_ETHERTYPES
 from ..wire.pim import PROTOCOL_PIM
 
 MAX_FRAME = 65600
@@ -107,6 +107,18 @@ OUTGOING_CONTROL_FRAMES = _assembled(
     ((_LD_W, _PACKET_TYPE), (_JEQ, _PACKET_OUTGOING, "", "leave"), *_CONTROL)
 )
 """A BPF filter that accepts those frames of ``CONTROL_FRAMES`` that the host itself sends."""
+
+OUTGOING_LACPDUS = _assembled(
+    (
+        (_LD_W, _PACKET_TYPE),
+        (_JEQ, _PACKET_OUTGOING, "", "leave"),
+        (_LD_H, 12),
+        (_JEQ, ETHERTYPE_SLOW_PROTOCOLS, "", "leave"),
+        (_RET, MAX_FRAME),
+        "leave",
+        (_RET, 0),
+    )
+)
 
 CONTROL_AND_TAGGED = _assembled(
     ((_LD_H, 12), *((_JEQ, kind, "take", "") for kind in VLAN_ETHERTYPES), *_CONTROL)

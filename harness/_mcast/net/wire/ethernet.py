@@ -17,6 +17,7 @@ from .membership import Address
 HEADER = struct.Struct("!6s6sH")
 ETHERTYPE_IPV4 = 0x0800
 ETHERTYPE_IPV6 = 0x86DD
+ETHERTYPE_SLOW_PROTOCOLS = 0x8809
 VLAN_ETHERTYPES = (0x8100, 0x88A8)
 """The EtherTypes of customer and service provider VLAN tags."""
 MAC_LENGTH = 6

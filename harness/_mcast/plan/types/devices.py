@@ -400,6 +400,11 @@ class ImpairedEnd:
     """
 
     @property
+    def is_silent(self) -> bool:
+        """Whether an impairment drops every frame to which it applies."""
+        return any(impairment.effective_loss == 1 for impairment in self.impairments)
+
+    @property
     def own_impairments(self) -> tuple[Impairment, ...]:
         """The impairments that apply regardless of the state of the ports."""
         return tuple(impairment for impairment in self.impairments if impairment != BLOCKING_PORT)

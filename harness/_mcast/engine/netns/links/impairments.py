@@ -7,10 +7,12 @@ virtual time, so that all backends share one definition of each impairment. If a
 with ``ip link``, the far end keeps its carrier.
 """
 
+from collections.abc import Iterable
 from functools import cached_property
 
 from _mcast.errors import HostRefusedError
 from _mcast.net.sockets.loop import Loop
+from _mcast.plan.lacp_phases import phase_delay_s, unplanned_lacp_ends
 from _mcast.plan.types.bonds import PlanBond
 from _mcast.plan.types.devices import BLOCKING_PORT, MemberState
 from _mcast.plan.types.live_ports import by_interface
@@ -22,6 +24,7 @@ from ..linux.namespaces import inside
 from ..linux.offload import compute_checksums
 from .fabric import Fabric
 from .filters import InstalledTables, filter_tables
+from .lacp_timeouts import LastLacpdus
 from .losses import Losses, can_log_drops, drop_oversized, drop_tagged, loss_rules, require_silent_drops
 from .relay import Relay, member_ends
 
@@ -42,7 +45,7 @@ class ImpairedLinks:
         self._losses: dict[End, Losses] = {}
         self._active: dict[End, ImpairedEnd] = {}
         self._members: set[End] = set()
-        """The member interfaces of kernel bonds that have been impaired."""
+        """The member interfaces of kernel bonds that are impaired or watched."""
         self._member_states: dict[End, tuple[MemberState, ...]] = {}
         self._blocked_by: dict[End, set[str]] = {}
         self._edge_links: set[End] = set()
@@ -62,6 +65,25 @@ class ImpairedLinks:
         self._filters = InstalledTables("filters")
         self._install_filters()
         self._limit_hosts()
+        self._lacpdus = LastLacpdus(loop)
+        self._lacp_ends: list[End] = []
+        if observed or any(end.is_silent for end in plan.impaired_ever):  # a test can add any step
+            self._lacp_ends = [*self._planned_lacp_members(), *unplanned_lacp_ends(plan)]
+        self.lacp_delay_s = phase_delay_s(plan.seed) if self._lacp_ends else 0.0
+        """The time for which the lab must wait after LACP has converged, to reach the phase of its seed."""
+        self._watch_lacp(self._lacp_ends)
+
+    def _planned_lacp_members(self) -> list[End]:
+        bonds = (bond for bond in self._plan.bonds if bond.options.runs_lacp)
+        ends = (end for bond in bonds for end in (bond.end, bond.far_end))
+        members = [member for end in ends for member in member_ends(self._fabric, end)]
+        self._members.update(members)
+        return members
+
+    def _watch_lacp(self, ends: Iterable[End]) -> None:
+        if not self.lacp_delay_s:
+            for end in ends:
+                self._lacpdus.watch(end, *self._interface_of(end))
 
     def set(self, impaired: ImpairedEnd) -> None:
         """Replace the egress impairments of a link end."""
@@ -97,6 +119,8 @@ class ImpairedLinks:
 
     def _set_interface(self, impaired: ImpairedEnd) -> None:
         self._active[impaired.end] = impaired
+        if impaired.is_silent:
+            self._lacpdus.repeat(impaired.end)
         self._losses_of(impaired.end).set(impaired.impairments)
         self.relay.impair(impaired.end, impaired.impairments)
         self._disable_offload(impaired)
@@ -116,6 +140,7 @@ class ImpairedLinks:
         self._untagged -= interfaces
         self._install_filters()
         self._limit_hosts()
+        self._watch_lacp(end for end in self._lacp_ends if end.device in interfaces)
         for end in [end for end in self._losses if end.device in interfaces]:
             self._losses.pop(end).close()
             if end in self._active:
@@ -236,6 +261,7 @@ class ImpairedLinks:
     def close(self) -> None:
         """Close all sockets. The remaining resources are removed together with the network namespaces."""
         self.relay.close()
+        self._lacpdus.close()
         self._filters.close()
         for losses in self._losses.values():
             losses.close()

@@ -99,7 +99,6 @@ class Devices:
         self._switches: dict[str, SwitchDriver] = {}
         self._cables: ImpairedLinks | None = None
         self._live_ports = LivePorts(plan, self._fabric, self._switches, loop, clock, emit)
-        self.wait_for_ports = self._live_ports.settle
         self._trees = NativeTrees(plan, self._fabric, self._switches, loop, clock, emit)
         self.guards = StormGuards(plan, self._fabric, loop, clock, emit)
         self._partitions = Partitions(plan, self._fabric, loop)
@@ -149,12 +148,20 @@ class Devices:
         self.on_build()
         self._live_ports.negotiate(self._cables.relay.forward_for)
         self._bonds.start(self._cables)
+        if not self._plan.booted_nodes:
+            self._cables.relay.forward_for(self._cables.lacp_delay_s)
         self._trees.converge(self._cables.relay.forward_for)
         self.helpers.create(self._emit, runs_programs=self.runs_programs)
         for router in self._plan.routers:
             self._follow_commands(router.name)
         self._wait_for_addresses(self._plan.hosts)
         start_snooping(self._switches.values(), self._loop)
+
+    def wait_for_ports(self) -> None:
+        """Run the lab until the ports of the booted nodes forward, and LACP has the phase of the seed."""
+        assert self._cables is not None
+        self._live_ports.settle()
+        self._loop.run_until(self._loop.now() + self._cables.lacp_delay_s)
 
     def _wait_for_addresses(self, hosts: Iterable[PlanHost]) -> None:
         """Block until the kernel has set up the IPv6 addresses of the given hosts."""

@@ -76,7 +76,18 @@ class _Guard:
     table: str
     namespace: int
     owner: NetlinkSocket
+    chains: Sequence[_Chain]
     rules: bytes = b""
+
+    def load(self, table: str, rules: Sequence[nft.Rule], *, is_owned: bool) -> None:
+        """Create a table with the rules in each chain. An owned table ends when ``owner`` is closed."""
+        families = dict.fromkeys(family for family, _, _ in self.chains)
+        messages = [nft.new_table(family, table, owned=is_owned) for family in families]
+        for number, (family, hook, port) in enumerate(self.chains):
+            messages.append(nft.new_chain(family, table, f"limit{number}", hook, _PRIORITY, port))
+            messages += (nft.new_rule(family, table, f"limit{number}", rule) for rule in rules)
+        with suppress(HostRefusedError):  # a lab without a loop also works on a kernel that lacks the hooks
+            self.owner.transaction(messages, f"limit storms on {self.device}")
 
     def has_dropped(self) -> bool:
         """Return whether the limits have dropped a frame since the previous call."""
@@ -140,8 +151,8 @@ class StormGuards:
         rate_per_s = _UNICAST_FACTOR * (_SPARE_RATE_PER_S + _stream_rate_per_s(self._plan))
         rules = [(*selector, *_drop_above(rate_per_s, burst=rate_per_s)) for selector in _OF_KNOWN_RATE]
         owner = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace, port=_FIRST_PORT_ID + len(self._guards))
-        guard = _Guard(device=name, table=table, namespace=namespace, owner=owner)
-        self._load(guard, [(nft.NFPROTO_NETDEV, nft.Hook.NETDEV_EGRESS, port)], rules)
+        chains = [(nft.NFPROTO_NETDEV, nft.Hook.NETDEV_EGRESS, port)]
+        self._add(_Guard(device=name, table=table, namespace=namespace, owner=owner, chains=chains), rules)
 
     def _install(self, name: str, namespace: int, ports: list[str], *, has_bridges: bool = False) -> None:
         """Limit the frames that the ``ports`` send, and the frames that any Linux bridge forwards."""
@@ -153,24 +164,24 @@ class StormGuards:
         if not chains:
             return
         owner = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
-        self._load(_Guard(device=name, table=_TABLE, namespace=namespace, owner=owner), chains, self._rules)
+        guard = _Guard(device=name, table=_TABLE, namespace=namespace, owner=owner, chains=chains)
+        self._add(guard, self._rules)
 
-    def _load(self, guard: _Guard, chains: Sequence[_Chain], rules: Sequence[nft.Rule]) -> None:
+    def _add(self, guard: _Guard, rules: Sequence[nft.Rule]) -> None:
         self._guards[guard.device, guard.table] = guard
-        families = dict.fromkeys(family for family, _, _ in chains)
-        messages = [nft.new_table(family, guard.table, owned=True) for family in families]
-        for number, (family, hook, port) in enumerate(chains):
-            messages.append(nft.new_chain(family, guard.table, f"limit{number}", hook, _PRIORITY, port))
-            messages += (nft.new_rule(family, guard.table, f"limit{number}", rule) for rule in rules)
-        with suppress(HostRefusedError):  # a lab without a loop also works on a kernel that lacks the hooks
-            guard.owner.transaction(messages, f"limit storms on {guard.device}")
+        guard.load(guard.table, rules, is_owned=True)
         guard.has_dropped()
         self._alarm.set(self._loop.now())
 
     def close(self) -> None:
-        """Remove the limits."""
+        """Replace the limits with rules that drop all frames until the kernel has removed the namespaces.
+
+        The teardown can close a loop, for example when it ends the silence of a link.
+        """
         while self._guards:
-            self._guards.popitem()[1].owner.close()
+            _, guard = self._guards.popitem()
+            guard.load(f"{guard.table}-closed", [(nft.verdict(nft.DROP),)], is_owned=False)
+            guard.owner.close()
 
     def _poll(self) -> None:
         """Record the start of a storm. Raises LoopError if the storm lasts, or if the run ends during it."""

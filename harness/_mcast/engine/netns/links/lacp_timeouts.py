@@ -1,0 +1,57 @@
+"""Give a silent member link the longest LACP timeout that a real one can have.
+
+The timeout runs from the last LACPDU, and the phase of a kernel bond cannot be chosen. A lab therefore
+repeats the last LACPDU of a link just before the link falls silent, as if the two had coincided.
+"""
+
+from contextlib import suppress
+from functools import partial
+
+from _mcast.net.sockets.bpf import OUTGOING_LACPDUS
+from _mcast.net.sockets.loop import Loop
+from _mcast.net.sockets.packet import Frame, Tap
+from _mcast.plan.types.model import End
+from ..linux.namespaces import inside
+
+_MAX_AGE_S = 35.0
+"""The age of the last LACPDU above which a link no longer runs LACP. The slow interval is 30 s."""
+
+
+class LastLacpdus:
+    """The last LACPDU that has left each watched link end."""
+
+    def __init__(self, loop: Loop) -> None:
+        self._loop = loop
+        self._taps: dict[End, Tap] = {}
+        self._frames: dict[End, Frame] = {}
+
+    def watch(self, end: End, namespace: int, interface: str) -> None:
+        """Start to capture at a link end, or move its capture to a new namespace."""
+        self._unwatch(end)
+        with inside(namespace), suppress(OSError):  # a host's commands can rename the interface
+            self._taps[end] = Tap(interface, OUTGOING_LACPDUS, outgoing=True)
+            self._loop.watch(self._taps[end].fileno(), partial(self._read, end))
+
+    def repeat(self, end: End) -> None:
+        """Send the last LACPDU of a link end again. Do nothing if it has sent none recently."""
+        if end not in self._taps:
+            return
+        self._read(end)
+        frame = self._frames.get(end)
+        if frame is not None and self._loop.now() - frame.at_s < _MAX_AGE_S:
+            with suppress(OSError):  # the link is down
+                self._taps[end].socket.send(frame.data)
+
+    def close(self) -> None:
+        """Close the sockets."""
+        for end in list(self._taps):
+            self._unwatch(end)
+
+    def _read(self, end: End) -> None:
+        for frame in self._taps[end].frames():
+            self._frames[end] = frame
+
+    def _unwatch(self, end: End) -> None:
+        self._frames.pop(end, None)
+        if end in self._taps:
+            self._loop.unwatch_and_close(self._taps.pop(end))
