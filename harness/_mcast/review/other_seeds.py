@@ -13,6 +13,7 @@ from _mcast.analysis.verdicts.races.report_times import delayed_updates
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
+from _mcast.net.protocols.dialect import Dialect
 from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.traffic_changes import checked_traffic
@@ -47,8 +48,22 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
         yield from _try_seeds(predicted)
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
+    yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", "give them equal settings")
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
     yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
+
+
+def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
+    """Yield a variation for each querier whose first query differs from that of a simultaneous querier.
+
+    Hosts answer the first query in its version, and a Linux bridge floods for its max response time.
+    """
+    for dialect in Dialect:
+        queriers = {host.name: host.querier.get(dialect) for host in plan.querying_hosts}
+        started = {name: item.config for name, item in queriers.items() if item is not None and item.on}
+        if len({(config.version, config.max_response_s) for config in started.values()}) > 1:
+            for name in started:
+                yield f"if {name} starts just after the other queriers", replace(plan, late_querier=name)
 
 
 def _with_send_jitter(history: History) -> Iterator[tuple[str, Plan]]:

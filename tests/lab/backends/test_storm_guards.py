@@ -100,5 +100,5 @@ def test_both_trees_bypass_a_silent_link_and_survive_its_repair(tmp_path, varian
 
 
 def test_teardown_ends_while_frames_cross_a_ring_with_a_silent_link(tmp_path):
-    outcome = run(tmp_path, SILENT_UNTIL_THE_END)
-    assert outcome.exit_code is ExitCode.PASSED
+    for _ in range(2):  # a storm in the first teardown would stall the kernel that the second lab reuses
+        assert run(tmp_path, SILENT_UNTIL_THE_END).exit_code is ExitCode.PASSED

@@ -137,3 +137,28 @@ def test_delivery_to_an_older_host_beside_a_member_with_sources_is_withheld(vers
     join = "{at: 50s, join: {node: late, stream: feed}}"
     expect = "{deliver: feed, to: late, from: 60s, result: all}"
     assert causes_of_counterexamples(network, "group: 232.1.1.1, source_specific: on", join, expect) == causes
+
+
+@pytest.mark.parametrize(("source_filtering", "causes"), [("on", {"older-report"}), ("off", set())])
+def test_rejoin_beside_a_port_that_lists_the_source_invisibly_is_withheld(source_filtering, causes):
+    """The hosts answer the bridge's IGMPv3 query after their IGMPv2 reports, so the kernel omits rx."""
+    network = (
+        f"switches: {{br1: {{profile: linux-bridge, querier: on, source_filtering: {source_filtering}}}}}, "
+        "routers: {r1: {on: br1, querier: {version: 2}}}, "
+        "nodes: {src: {on: br1}, rx: {on: br1}, other: {on: br1}}"
+    )
+    steps = "{at: 0s, join: {node: other, stream: feed}}, {at: 72s, restart_node: rx}"
+    expect = "{deliver: feed, to: rx, from: 76s, until: 240s, result: all}"
+    found = causes_of_counterexamples(network, "group: 232.1.1.1, source_specific: on", steps, expect)
+    assert found == causes
+
+
+def test_loss_that_needs_one_order_of_the_first_queries_is_withheld():
+    """If rx receives the IGMPv3 query first, it lists a source that its IGMPv2 reports never renew."""
+    network = (
+        "switches: {br1: {profile: linux-bridge, source_filtering: on}, br2: {profile: linux-bridge}}, "
+        f"routers: {{r1: {{on: br1, querier: {{version: 2}}}}, r2: {{on: br2, querier: {{version: 3}}}}}}, {CHAIN}"
+    )
+    expect = "{deliver: feed, from: 285s, result: none}"
+    found = causes_of_counterexamples(network, "group: 232.1.1.1, source_specific: on", "", expect)
+    assert found == {"querier-order"}

@@ -143,7 +143,10 @@ class Simulation:
 
     def _start_queriers(self, switches: frozenset[str]) -> None:
         """Start the queriers that are initially enabled on the hosts attached to the given switches."""
-        for host in self._plan.hosts:
+        late = self._plan.late_querier
+        for host in sorted(self._plan.querying_hosts, key=lambda host: host.name == late):
+            if host.name == late:
+                self._events.run_until(self._events.now)
             for dialect, querier in host.querier.items():
                 if querier.on and host.switch in switches:
                     self.network.hosts[host.name].start_querier(dialect)

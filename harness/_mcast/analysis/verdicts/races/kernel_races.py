@@ -47,11 +47,13 @@ def may_omit_older_member(history: History, evaluated: Evaluated, domain: Domain
 
     The kernel forwards a listed source from a separate entry. A port that joins with an older report is added
     to that entry only when a later report lists a new source (br_multicast_sg_add_exclude_ports).
+    A port that accepts all sources can list one too, which the records do not show.
     """
     has_older_querier = any(querier.version < domain.dialect.records_version for querier in domain.queriers)
     if not (has_older_querier or domain.mixes_versions):
         return False
     groups = set(map(str, domain.groups))
+    with_sources = {str(stream.group) for stream in history.plan.streams if stream.source_specific}
     for name, switch in domain.switches.items():
         if not (switch.on_path and switch.configs[0].is_linux_bridge):
             continue
@@ -60,6 +62,9 @@ def may_omit_older_member(history: History, evaluated: Evaluated, domain: Domain
             if not isinstance(event, TableUpdate) or event.group not in groups:
                 continue
             ports = filters[event.group]
+            may_be_listed = bool(ports) and event.group in with_sources and switch.configs[0].source_filtering
+            if may_be_listed and event.at_s > 0 and event.port not in ports and not event.filter:
+                return True
             ports[event.port] = event.filter
             if not event.present:
                 del ports[event.port]
