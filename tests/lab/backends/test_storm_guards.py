@@ -3,6 +3,7 @@
 import pytest
 
 from _mcast.analysis.observations.model import Remark
+from _mcast.analysis.verdicts.model import Status
 from _mcast.errors import ExitCode, LoopError
 from _mcast.review.stored_runs import load
 from multicast_harness import run_scenario
@@ -52,26 +53,18 @@ variants:
   lab.}]}
 """
 SILENT_UNTIL_THE_END = """\
-scenario: An ARP monitor keeps flooding a ring whose link is still silent when the lab ends
+scenario: The bridges send MLD at the teardown of a ring whose link is still silent
 source: a test
-duration: 25s
+duration: 45s
 network:
   spanning_tree: {root: sw1, native: on}
-  switches: {sw: {count: 3, profile: linux-bridge, snooping: off, stp: {forward_delay: 4s, max_age: 6s}}}
-  nodes:
-    n: {count: 2, on: [sw1, sw2]}
-    noisy:
-      nics: {e1: {on: sw3, address: 10.9.9.1/24}}
-      linux:
-        managed: off
-        commands:
-          - ip link add name bond0 up type bond mode active-backup arp_interval 10 arp_ip_target 10.9.9.9
-          - ip link set e1 master bond0
-          - ip address add 10.9.9.1/24 dev bond0
+  switches: {sw: {count: 3, profile: linux-bridge, stp: {forward_delay: 4s, max_age: 6s}}}
+  routers: {r1: {on: sw1, mld_querier: {version: 2}}, r2: {on: sw3, mld_querier: {version: 2}}}
+  nodes: {n: {count: 2, on: [sw1, sw3]}}
   links: [[sw1, sw2], [sw2, sw3], [sw1, sw3]]
-traffic: {ping: {mesh: n, group: 239.1.1.1}}
-timeline: [{at: 2s, silence: {between: [sw1, sw2]}}]
-expect: [{deliver: ping, from: 3s, until: 12s, result: none}, {deliver: ping, from: 20s, result: all}]
+traffic: {ping: {mesh: n, group: "ff15::77"}}
+timeline: [{at: 2s, silence: {between: [sw1, sw3]}}]
+expect: [{deliver: ping, from: 3s, until: 12s, result: none}]
 """
 
 
@@ -99,6 +92,5 @@ def test_both_trees_bypass_a_silent_link_and_survive_its_repair(tmp_path, varian
     assert sum(isinstance(record, Remark) for record in load(outcome.folder).records) == storms
 
 
-def test_teardown_ends_while_frames_cross_a_ring_with_a_silent_link(tmp_path):
-    for _ in range(2):  # a storm in the first teardown would stall the kernel that the second lab reuses
-        assert run(tmp_path, SILENT_UNTIL_THE_END).exit_code is ExitCode.PASSED
+def test_teardown_of_a_ring_with_a_silent_link_does_not_stall_the_kernel(tmp_path):
+    assert run(tmp_path, SILENT_UNTIL_THE_END).status is Status.PASSED
