@@ -4,15 +4,19 @@ The kernel rounds a timer up to a granularity that grows with its interval (kern
 cover the default intervals of a bridge at 100 and 250 Hz.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.plan.snooping_settings import change_linux_bridges
-from _mcast.plan.types.model import Plan
+from _mcast.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
+from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.native_tree import PortTimer
+from _mcast.scenario.profiles import DataPlane
 
 _LATE_QUERY = 1 + 1 / 24
 _LATE_TIMEOUT = 1 + 1 / 16
+_FORWARDING_ACTIONS = frozenset({ActionKind.RESTORE, ActionKind.LINK_UP, ActionKind.TOPOLOGY_CHANGE})
 
 
 def with_late_timers(plan: Plan) -> Iterator[tuple[str, Plan]]:
@@ -23,6 +27,37 @@ def with_late_timers(plan: Plan) -> Iterator[tuple[str, Plan]]:
     ):
         if (late := change_linux_bridges(plan, delay)) != plan:
             yield condition, late
+
+
+def with_late_forwarding(plan: Plan) -> Iterator[tuple[str, Plan]]:
+    """Like ``with_late_timers``, but for the forward delays of the bridges' spanning tree."""
+    late_s: dict[float, float] = {}
+    for block in (action.block for action in plan.actions):
+        if block is None or block.until_s is None or block.is_only_negotiation:
+            continue
+        if plan.switch(block.ends[0].device).data_plane is DataPlane.LINUX_BRIDGE:
+            late_s[block.until_s] = block.since_s + (block.until_s - block.since_s) * _LATE_TIMEOUT
+    if not late_s:
+        return
+    actions = sorted((_delay_action(action, late_s) for action in plan.actions), key=lambda item: item.at_s)
+    bridges = tuple(
+        replace(bridge, port_timers=tuple(_delay_end(timer, late_s) for timer in bridge.port_timers))
+        for bridge in plan.stp_bridges
+    )
+    late = replace(plan, actions=tuple(actions), stp_bridges=bridges)
+    yield "if the forward delay of a Linux bridge expires late", late
+
+
+def _delay_action(action: Action, late_s: Mapping[float, float]) -> Action:
+    if action.block is not None:
+        action = replace(action, block=_delay_end(action.block, late_s))
+    if action.kind in _FORWARDING_ACTIONS and action.text.startswith(SPANNING_TREE_PREFIX):
+        return replace(action, at_s=late_s.get(action.at_s, action.at_s))
+    return action
+
+
+def _delay_end[Period: (PortBlock, PortTimer)](period: Period, late_s: Mapping[float, float]) -> Period:
+    return replace(period, until_s=late_s[period.until_s]) if period.until_s in late_s else period
 
 
 def _delay_queries(config: SnoopingConfig) -> SnoopingConfig:

@@ -21,7 +21,7 @@ from _mcast.plan.types.model import ActionKind, Plan
 from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
-from .late_timers import with_late_timers
+from .late_timers import with_late_forwarding, with_late_timers
 from .negotiations import with_other_negotiations
 from .table_limits import with_other_table_sizes
 
@@ -47,6 +47,7 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
     if _may_depend_on_seed(predicted, history):
         yield from _try_seeds(predicted)
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
+    yield from _try_variations(plan, with_late_forwarding(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
     yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", "give them equal settings")
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)

@@ -157,8 +157,33 @@ def test_loss_that_needs_one_order_of_the_first_queries_is_withheld():
     """If rx receives the IGMPv3 query first, it lists a source that its IGMPv2 reports never renew."""
     network = (
         "switches: {br1: {profile: linux-bridge, source_filtering: on}, br2: {profile: linux-bridge}}, "
-        f"routers: {{r1: {{on: br1, querier: {{version: 2}}}}, r2: {{on: br2, querier: {{version: 3}}}}}}, {CHAIN}"
+        "routers: {r1: {on: br1, querier: {version: 2}}, r2: {on: br2, querier: {version: 3}}}, "
+        f"{CHAIN}"
     )
     expect = "{deliver: feed, from: 285s, result: none}"
     found = causes_of_counterexamples(network, "group: 232.1.1.1, source_specific: on", "", expect)
     assert found == {"querier-order"}
+
+
+@pytest.mark.parametrize(
+    ("topology", "timeline", "from_s", "causes"),
+    [
+        row(
+            "query just after the forward delay",
+            CHAIN,
+            "{at: 125.5s, restart_switch: br2}",
+            170,
+            {"bridge-timer"},
+        ),
+        row("query well after the forward delay", CHAIN, "{at: 120s, restart_switch: br2}", 170, set()),
+        row("punctual failover", RING, "{at: 20s, link_down: [br1, br2]}", 70.5, {"bridge-timer"}),
+        row("failover with a margin", RING, "{at: 20s, link_down: [br1, br2]}", 170, set()),
+    ],
+)
+def test_pass_that_needs_a_punctual_forward_delay_is_withheld(topology, timeline, from_s, causes):
+    """The kernel forwards about 1 s after the nominal 30 s, and can thus miss the query at 156.2 s."""
+    network = f"{tree('', topology)}, routers: {{r1: {{on: br1, querier: {{version: 3}}}}}}"
+    if topology is RING:
+        network = network.replace("querier: off", "snooping: off")
+    expect = f"{{deliver: feed, from: {from_s}s, result: all}}"
+    assert causes_of_counterexamples(network, IPV4, timeline, expect) == causes
