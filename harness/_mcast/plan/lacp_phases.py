@@ -13,7 +13,7 @@ def unplanned_lacp_ends(plan: Plan) -> list[End]:
     ports = (port for port in plan.live_ports_ever if port.runs_lacp)
     adapters = {member.host for port in ports for member in port.members}
     bonding = {host.owner for host in plan.hosts for command in host.commands if "802.3ad" in command.argv}
-    ends = []
+    ends: list[End] = []
     for host in plan.hosts:
         if host.name in adapters or (is_cable(host.switch) and host.owner in bonding):
             ends += (End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
