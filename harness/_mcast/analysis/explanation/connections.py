@@ -27,7 +27,7 @@ from .reasons import root_causes, sentences
 from .routed_path import networks
 from .steps import ExecutedStep
 from .subject import HEADER_BYTES, TracedDatagram
-from .trace import hops_between
+from .trace import build_case, hops_between
 
 _PROTOCOLS = {"tcp": TCP, "udp": UDP, "vrrp": VRRP}
 _DEFAULT_TTL, _VRRP_TTL = 64, 255
@@ -52,14 +52,7 @@ def explain_connection(history: History, entry: PlanConnections, pair: tuple[str
         target = network.hosts[network.routes.interface(network.hosts[receiver], address)]
         # The network state belongs to this explanation. In it, the interface has the address that was probed.
         network.hosts[target.name] = _with_address(target, address)
-    request = TracedDatagram(
-        network=network,
-        stream=_probe_stream(entry, address, at_s),
-        sender=source.name,
-        receiver=target.name,
-        at_s=traced_s,
-        tracer=hops_between,
-    )
+    request = build_case(network, _probe_stream(entry, address, at_s), source.name, target.name, traced_s)
     cause = _explain_missing_address(request, address)
     if not cause and address.version == 6 and source.address6 is None:
         cause = sentences(

@@ -9,8 +9,7 @@ from _mcast.plan.types.model import Cast
 from .network_state import NetworkState
 from .queriers import trace_lost_queries, trace_never_queried, trace_no_query_since
 from .shared_querier import explain_untagged_queries
-from .subject import TracedDatagram
-from .trace import hops_between
+from .trace import build_case
 
 
 def explain_missing_queries(
@@ -24,14 +23,8 @@ def explain_missing_queries(
     if not network.plan.streams or network.reaches_real_switch(network.hosts[host].switch):
         return ()
     group = ALL_HOSTS if dialect is Dialect.IGMP else ALL_NODES
-    case = TracedDatagram(
-        network=network,
-        stream=replace(network.plan.streams[0], cast=Cast.MULTICAST, group=group),
-        sender=host,
-        receiver=host,
-        at_s=at_s,
-        tracer=hops_between,
-    )
+    stream = replace(network.plan.streams[0], cast=Cast.MULTICAST, group=group)
+    case = build_case(network, stream, host, host, at_s)
     switch = network.hosts[host].switch
     if lost := tuple(trace_lost_queries(case, switch, host)):
         return tuple(map(str, lost))

@@ -14,9 +14,8 @@ from .configured_names import with_chassis_names
 from .network_state import NetworkState
 from .reasons import sentences
 from .steps import describe_interface_fault
-from .subject import TracedDatagram
 from .tools.messages import is_caused_by_step
-from .trace import hops_between
+from .trace import build_case, hops_between
 
 _DEVICE_MESSAGE_BYTES = 64
 
@@ -204,14 +203,7 @@ class _QuorumCase:
         if cluster.quorum.device is not None:
             stream = replace(stream, port=cluster.quorum.device.port)
         for sender, receiver in (ends, ends[::-1]):
-            case = TracedDatagram(
-                network=network,
-                stream=stream,
-                sender=sender.name,
-                receiver=receiver.name,
-                at_s=self._at_s,
-                tracer=hops_between,
-            )
+            case = build_case(network, stream, sender.name, receiver.name, self._at_s)
             if stop := next((hop for hop in hops_between(case) if hop.passes is False), None):
                 return stop.cause or stop.why
         return ""

@@ -84,9 +84,7 @@ def unexplained_passages(history: History, stream: PlanStream) -> Iterator[Passa
     at_s = stream.sent_at(number)
     network = NetworkState(history, at_s)
     for sender, receiver in product(stream.senders, dict.fromkeys((*stream.receivers, *stream.watchers))):
-        case = TracedDatagram(
-            network=network, stream=stream, sender=sender, receiver=receiver, at_s=at_s, tracer=hops_between
-        )
+        case = build_case(network, stream, sender, receiver, at_s)
         if _delivered(case, number) is not False:
             continue
         if is_watched_at_interface(case):
@@ -148,9 +146,7 @@ def _explain_datagram(
     number = _number(history, stream, at_s)
     due_s = max(stream.sent_at(number), 0.0) if number >= 0 else at_s
     network = NetworkState(history, due_s)
-    case = TracedDatagram(
-        network=network, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
-    )
+    case = build_case(network, stream, sender, receiver, due_s)
     delivered = _delivered(case, number)
     cluster = cluster_of(case) if number >= 0 else None
     if cluster is not None and _uses_knet(cluster, sender):
@@ -222,14 +218,7 @@ def explain_down_link(
     """State why the first node in ``ends`` considers a kronosnet link to the second node to be down."""
     network = NetworkState(history, at_s)
     node, peer = ends
-    case = TracedDatagram(
-        network=network,
-        stream=replace(cluster.answers()[0], cast=Cast.UNICAST),
-        sender=node,
-        receiver=peer,
-        at_s=at_s,
-        tracer=hops_between,
-    )
+    case = build_case(network, replace(cluster.answers()[0], cast=Cast.UNICAST), node, peer, at_s)
     cluster = history.clusters.as_configured(cluster, at_s)
     links = (*cluster.on(node).knet.links, *cluster.knet.links)
     link = next((link for link in links if link.number == number), None)
@@ -328,6 +317,15 @@ def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Ho
     if delivered is False and all(hop.passes and not hop.unknown for hop in (*hops, last)):
         last = with_bridge_memory(between, last)
     return (*hops, last)
+
+
+def build_case(
+    network: NetworkState, stream: PlanStream, sender: str, receiver: str, at_s: float
+) -> TracedDatagram:
+    """Return a datagram whose hops, including those across a VXLAN's underlay, can be traced."""
+    return TracedDatagram(
+        network=network, stream=stream, sender=sender, receiver=receiver, at_s=at_s, tracer=hops_between
+    )
 
 
 def hops_between(case: TracedDatagram) -> Iterator[Hop]:

@@ -27,8 +27,7 @@ from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
 from ..explanation.fragments import incomplete_share
 from ..explanation.network_state import NetworkState
-from ..explanation.subject import TracedDatagram
-from ..explanation.trace import hops_between
+from ..explanation.trace import build_case
 from ..observations.history import History
 from .host_load import end_time_s
 lazy from .filters.program_fragments import program_streams
@@ -163,9 +162,7 @@ def _shares_at(history: History, flow: FragmentedFlow, bridge: str, until_s: flo
     times_s = [end_s, *(step.at_s for step in history.steps if stream.start_s < step.at_s < end_s)]
     shares = {}
     for name in {*flow.receivers, *(attached if stream.cast is Cast.MULTICAST else ())} - {flow.sender}:
-        case = TracedDatagram(
-            network=network, stream=stream, sender=flow.sender, receiver=name, at_s=end_s, tracer=hops_between
-        )
+        case = build_case(network, stream, flow.sender, name, end_s)
         if share := max(incomplete_share(case.at(at_s - _INSTANT_S), bridge) for at_s in times_s):
             shares[name] = share
     return shares

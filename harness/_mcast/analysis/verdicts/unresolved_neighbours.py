@@ -35,7 +35,7 @@ from _mcast.plan.workloads.corosync import PlanCorosync
 from ..explanation.neighbours import Unresolved, drops_resolution, find_unresolved, is_cut
 from ..explanation.network_state import NetworkState
 from ..explanation.subject import TracedDatagram
-from ..explanation.trace import hops_between
+from ..explanation.trace import build_case
 from ..observations.history import History
 from .host_load import end_time_s
 from .pairs import Pair, select
@@ -227,14 +227,7 @@ def _harmful_failures(flow: _Flow, case: TracedDatagram, from_s: float) -> Itera
 def _traced(network: NetworkState, flow: _Flow, at_s: float) -> TracedDatagram:
     address = network.hosts[flow.receiver].unicast_for(flow.stream.group)
     egress = network.routes.interface(network.hosts[flow.sender], address)
-    return TracedDatagram(
-        network=network,
-        stream=flow.stream,
-        sender=egress,
-        receiver=flow.receiver,
-        at_s=at_s,
-        tracer=hops_between,
-    )
+    return build_case(network, flow.stream, egress, flow.receiver, at_s)
 
 
 def _connections(history: History, expectation: Expectation) -> Iterator[_Connection]:

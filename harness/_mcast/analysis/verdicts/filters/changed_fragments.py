@@ -8,7 +8,7 @@ from itertools import pairwise
 from _mcast.analysis.explanation.network_state import NetworkState
 from _mcast.analysis.explanation.routed_path import crossed_links
 from _mcast.analysis.explanation.subject import TracedDatagram
-from _mcast.analysis.explanation.trace import hops_between
+from _mcast.analysis.explanation.trace import build_case
 from _mcast.analysis.observations.history import History
 from _mcast.net.protocols.fragments import MTU_MARGIN
 from _mcast.plan.settings.hosts import with_ipv6_hosts
@@ -37,14 +37,7 @@ def describe_fragment_limit(history: History, expectation: Expectation) -> str:
         for receiver in flow.receivers:
             if LimitEffect.DIVIDED not in effects and flow.stream.size > plan.host(receiver).mtu:
                 continue  # the receiver would drop the unfragmented datagram
-            case = TracedDatagram(
-                network=network,
-                stream=flow.stream,
-                sender=flow.sender,
-                receiver=receiver,
-                at_s=at_s,
-                tracer=hops_between,
-            )
+            case = build_case(network, flow.stream, flow.sender, receiver, at_s)
             if limit := _describe_change(case):
                 return limit
     return ""
