@@ -247,11 +247,7 @@ def _message(case: TracedDatagram, message_type: int, group: Address | None = No
 
 
 def _last_move(network: NetworkState, address: Address, at_s: float) -> ExecutedStep | None:
-    found = None
-    for step in network.until(at_s):
-        if step.action.move is not None and step.action.move.address == address:
-            found = step
-    return found
+    return network.last_step(at_s, lambda action: action.move is not None and action.move.address == address)
 
 
 def _describe_move(step: ExecutedStep | None) -> str:

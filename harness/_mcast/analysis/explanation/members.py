@@ -27,8 +27,8 @@ from .queriers import (
     response_time_s,
     trace_ignored_any_source_join,
     trace_lost_queries,
+    trace_missing_queries,
     trace_missing_sources,
-    trace_never_queried,
     trace_no_query_since,
 )
 from .reasons import Evidence, consequence, is_certain, root_cause, transient_cause
@@ -301,7 +301,7 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
     queries = [query for query in case.queries(switch) if query.at_s >= since_s]
     if not queries:
         yield f"{case.receiver} does not report again until it is queried, and {_last_query(case, switch)}"
-        yield from _no_query(case, switch)
+        yield from trace_missing_queries(case, switch)
         return
     last = queries[-1]
     if reasons := _best_reasons(
@@ -369,14 +369,6 @@ def _last_query(case: TracedDatagram, switch: str) -> str:
     return f"the last query was sent by {querier} at {when}"
 
 
-def _no_query(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
-    queries = case.queries(switch)
-    if queries:
-        yield from trace_no_query_since(case, switch, queries[-1])
-    else:
-        yield from trace_never_queried(case, switch)
-
-
 def _not_renewed(
     case: TracedDatagram, switch: str, line: TableUpdate, interval_s: float
 ) -> Iterator[Evidence]:
@@ -408,7 +400,7 @@ def _not_renewed(
             yield root_cause(f"no query reached {switch} between {gap}")
             yield from _awaits_query(case, switch, line.at_s)
         else:
-            yield from _no_query(case, switch)
+            yield from trace_missing_queries(case, switch)
         return
     if not genuine:
         yield "no report refreshed the membership, and every query since the last report was forged"

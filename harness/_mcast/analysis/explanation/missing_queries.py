@@ -7,7 +7,7 @@ from _mcast.net.wire.igmp import ALL_HOSTS
 from _mcast.net.wire.mld import ALL_NODES
 from _mcast.plan.types.model import Cast
 from .network_state import NetworkState
-from .queriers import trace_lost_queries, trace_never_queried, trace_no_query_since
+from .queriers import trace_lost_queries, trace_missing_queries
 from .shared_querier import explain_untagged_queries
 from .trace import build_case
 
@@ -30,6 +30,4 @@ def explain_missing_queries(
         return tuple(map(str, lost))
     if untagged := explain_untagged_queries(case, switch):
         return (str(untagged),)
-    queries = case.queries(switch)
-    found = trace_no_query_since(case, switch, queries[-1]) if queries else trace_never_queried(case, switch)
-    return tuple(map(str, found))
+    return tuple(map(str, trace_missing_queries(case, switch)))

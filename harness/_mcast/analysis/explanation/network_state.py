@@ -6,7 +6,7 @@ times. It is independent of any datagram.
 
 import math
 from bisect import bisect_right
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -22,7 +22,7 @@ from _mcast.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock, Storm
 from _mcast.plan.types.disconnections import Disconnection
 from _mcast.plan.types.impairment import FrameKind, Impairment, kinds_of
 from _mcast.plan.types.live_ports import LivePort, PortStatus, by_interface
-from _mcast.plan.types.model import ActionKind, End, PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
+from _mcast.plan.types.model import Action, ActionKind, End, PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
 from _mcast.plan.types.partitions import Partition
 from _mcast.scenario.profiles import DataPlane
 from ..observations.history import History
@@ -321,6 +321,12 @@ class NetworkState:
     def until(self, at_s: float) -> Iterator[ExecutedStep]:
         """Yield the timeline steps that were executed at or before ``at_s``."""
         return (step for step in self.steps if step.at_s <= at_s)
+
+    def last_step(self, at_s: float, matches: Callable[[Action], bool]) -> ExecutedStep | None:
+        """Return the last step up to ``at_s`` whose action matches, or None."""
+        return next(
+            (step for step in reversed(self.steps) if step.at_s <= at_s and matches(step.action)), None
+        )
 
     def down(self, cable: DirectedLink, at_s: float) -> str:
         """Describe why a link is down or blocked at ``at_s``. Return an empty string if it is up."""

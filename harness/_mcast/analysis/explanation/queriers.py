@@ -32,6 +32,12 @@ _DEFAULT_RESPONSE_S = 10.0
 """The default Query Response Interval, in seconds (RFC 2236 section 8.3, RFC 2710 section 7.3)."""
 
 
+def trace_missing_queries(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
+    """Yield the reasons why a switch has received no query since its last query, or none at all."""
+    queries = case.queries(switch)
+    return trace_no_query_since(case, switch, queries[-1]) if queries else trace_never_queried(case, switch)
+
+
 def trace_never_queried(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
     """Explain why a switch has never received or sent a query."""
     domain = case.network.domain(switch)

@@ -349,19 +349,13 @@ class TracedDatagram:
 
     def last_step(self, device: str, *kinds: ActionKind) -> ExecutedStep | None:
         """Return the last timeline step of the given kinds that was applied to a device, or None."""
-        found = None
-        for step in self.network.until(self.at_s):
-            if step.action.kind in kinds and device in step.action.devices:
-                found = step
-        return found
+        return self.network.last_step(
+            self.at_s, lambda action: action.kind in kinds and device in action.devices
+        )
 
     def last_step_at(self, end: End, *kinds: ActionKind) -> ExecutedStep | None:
         """Return the last timeline step of the given kinds that was applied to one end of a link, or None."""
-        found = None
-        for step in self.network.until(self.at_s):
-            if step.action.kind in kinds and end in step.action.ends:
-                found = step
-        return found
+        return self.network.last_step(self.at_s, lambda action: action.kind in kinds and end in action.ends)
 
     def named(self, address: str) -> str:
         """Format an address with the name of its device: ``r1 (10.77.255.1)``."""
