@@ -333,13 +333,18 @@ class History:
         """Whether release 0.10.0 or earlier recorded the run, whose verdicts must not change."""
         return self.started is None or self.started.resolves_neighbours is None
 
+    @property
+    def is_predicted(self) -> bool:
+        """Whether the records come from the model instead of a lab."""
+        return self.started is not None and self.started.backend == "model"
+
     @cached_property
     def has_resolved_neighbours(self) -> bool:
         """Whether the hosts used ARP and neighbour discovery instead of permanent entries."""
         started = self.started
         if started is not None and started.resolves_neighbours is not None:
             return started.resolves_neighbours
-        return (started is None or started.backend != "model") and resolved_in_earlier_release(self.plan)
+        return not self.is_predicted and resolved_in_earlier_release(self.plan)
 
     @property
     def _backend(self) -> str:

@@ -110,11 +110,13 @@ class Selector:
         """Yield an assumption for each random value or race that could reverse a verdict."""
         tool = self._plan.tool_of(verdict.expectation)
         # A failure that only some random values cause is still a fault of the network.
-        is_sample = self._is_predicted or not self._history.is_from_earlier_release
+        is_sample = self._history.is_predicted or not self._history.is_from_earlier_release
         if is_sample and verdict.status is Status.PASSED:
             evaluated = _evaluated(self._history, verdict.expectation)
             # In a lab, the seed decides the loss, and the kernel decides the times of the hosts' reports.
-            domains = [self._domain(evaluated, dialect.value) for dialect in Dialect if self._is_predicted]
+            domains = [
+                self._domain(evaluated, dialect.value) for dialect in Dialect if self._history.is_predicted
+            ]
             yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
         if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
             if tool.number not in self._races:
@@ -135,10 +137,10 @@ class Selector:
             if item.condition in _NEIGHBOUR_CONDITIONS:
                 return self._depends_on_neighbours(item, expectation)
             if item.condition is AssumptionCondition.PREDICTED and not item.subjects:
-                return self._is_predicted
+                return self._history.is_predicted
             if item.condition is AssumptionCondition.PREDICTED and hasattr(expectation, "subject"):
                 unicast = _unicast_of(self._plan, expectation)
-                return self._is_predicted and not unicast.isdisjoint(item.subjects)
+                return self._history.is_predicted and not unicast.isdisjoint(item.subjects)
             return (
                 tool is not None
                 and tool.name in item.subjects
@@ -151,20 +153,14 @@ class Selector:
             selected = with_pim_evidence(self._history, held, evaluated.until_s)
         if isinstance(expectation, ExpectProgram):
             selected += program_route_assumptions(self._history, expectation.until_s)
-        if tool is not None and (self._is_predicted or tool.made is not Made.SYSTEM):
+        if tool is not None and (self._history.is_predicted or tool.made is not Made.SYSTEM):
             selected += merge_assumptions(self._history, tool, end_time_s(expectation))
         if tool is not None:
             selected += tool_reassembly_assumptions(
-                self._history,
-                tool,
-                end_time_s(expectation),
-                self._fragmented,
-                is_predicted=self._is_predicted,
+                self._history, tool, end_time_s(expectation), self._fragmented
             )
         elif self._fragmented and (subject := getattr(expectation, "subject", None)) is not None:
-            selected += reassembly_assumptions(
-                self._history, subject, self._fragmented, is_predicted=self._is_predicted
-            )
+            selected += reassembly_assumptions(self._history, subject, self._fragmented)
         selected += self._boot_errors()
         selected += self._incomplete_signals(end_time_s(expectation))
         return tuple(dict.fromkeys((*selected, *self._bypassed_routers(end_time_s(expectation)))))
@@ -245,11 +241,6 @@ class Selector:
             return True
         return any(switch.filters or switch.reassembles for switch in plan.switches_ever)
 
-    @cached_property
-    def _is_predicted(self) -> bool:
-        started = self._history.started
-        return started is not None and started.backend == "model"
-
     def _depends_on_neighbours(self, item: ConditionalAssumption, expectation: Expectation) -> bool:
         traffic = _unicast_of(self._plan, expectation).intersection(item.subjects)
         from_s = item.from_s
@@ -266,7 +257,7 @@ class Selector:
         return is_step and any(crosses_router(self._plan, name) for name in traffic)
 
     def _holds(self, condition: AssumptionCondition, tool: PlanTool, expectation: Expectation) -> bool:
-        is_predicted = self._is_predicted
+        is_predicted = self._history.is_predicted
         if condition in {AssumptionCondition.PREDICTED, AssumptionCondition.IN_LAB}:
             return is_predicted == (condition is AssumptionCondition.PREDICTED)
         assert isinstance(tool, PlanCorosync)

@@ -25,8 +25,8 @@ from .host_load import end_time_s
 
 def describe_unmodelled_balancing(history: History, expectation: Expectation) -> str:
     """State which bond makes the prediction for an expectation unreliable. Return "" if no bond does."""
-    plan, started = history.plan, history.started
-    if started is None or started.backend != "model" or isinstance(expectation, ExpectTables | ExpectQueries):
+    plan = history.plan
+    if not history.is_predicted or isinstance(expectation, ExpectTables | ExpectQueries):
         return ""
     subject: Subject | None = getattr(expectation, "subject", None)
     from_s = 0.0 if subject is None else subject.from_s  # the state of a tool depends on all earlier losses

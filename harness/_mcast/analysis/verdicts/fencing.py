@@ -112,7 +112,7 @@ def assess_cluster(
     if policy.kind is not FencingKind.PROXMOX:
         found += _Pacemaker(observed, policy, window).outcomes(pauses)
     # A real SBD shows by itself what it does about a conflict.
-    is_observed = policy.is_installed and history.started is not None and history.started.backend != "model"
+    is_observed = policy.is_installed and history.started is not None and not history.is_predicted
     conflict = "" if is_observed else describe_conflict(history, cluster, window[1])
     if conflict:
         found += (

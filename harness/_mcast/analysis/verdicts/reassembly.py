@@ -45,10 +45,10 @@ _BRIDGE_REASON = (
 
 
 def reassembly_assumptions(
-    history: History, subject: Subject, flows: Sequence[FragmentedFlow], *, is_predicted: bool
+    history: History, subject: Subject, flows: Sequence[FragmentedFlow]
 ) -> Iterator[Assumption]:
     """Yield an assumption for the first evaluated receiver whose memory could be full."""
-    plan = history.plan
+    plan, is_predicted = history.plan, history.is_predicted
     if not history.reassembly and not _can_lose_some_fragments(plan):
         return
     incoming: dict[tuple[str, int], list[FragmentedFlow]] = {}
@@ -72,17 +72,17 @@ def reassembly_assumptions(
 
 
 def tool_reassembly_assumptions(
-    history: History, tool: PlanTool, until_s: float, flows: Sequence[FragmentedFlow], *, is_predicted: bool
+    history: History, tool: PlanTool, until_s: float, flows: Sequence[FragmentedFlow]
 ) -> Iterator[Assumption]:
     """Yield an assumption if a tool's fragmented datagrams could meet a full memory before ``until_s``."""
     plan = history.plan
-    if not is_predicted and plan.speed == 1:
+    if not history.is_predicted and plan.speed == 1:
         return
     sizes = _largest_datagram(plan, tool)
     if len(sizes) == 1 or not _can_lose_some_fragments(plan):
         return
     default_s = REASSEMBLY_TIMEOUT_S[tool.version]
-    timeout_s = default_s if is_predicted else default_s * plan.speed
+    timeout_s = default_s if history.is_predicted else default_s * plan.speed
     if tool.program == "corosync":
         # A ring that loses fragments retransmits them in every rotation, until a step ends the loss.
         own_bytes = math.inf if any(action.at_s < until_s for action in plan.actions) else 0.0

@@ -142,15 +142,13 @@ class Domain:
         for action in self.actions:
             if self.dialect in action.behaviour:
                 changes.setdefault(action.target, []).append(action.behaviour[self.dialect])
-        started = self._history.started
-        is_predicted = started is not None and started.backend == "model"
         until_s = min(self._evaluated.until_s, math.nextafter(self._evaluated.isolated_s, -math.inf))
         return {
             switch.name: _Switch(
                 name=switch.name,
                 configs=(switch.behaviour[self.dialect], *changes.get(switch.name, ())),
                 on_path=bool(self._ports.get(switch.name)),
-                is_native=switch.data_plane is not DataPlane.EMULATED and not is_predicted,
+                is_native=switch.data_plane is not DataPlane.EMULATED and not self._history.is_predicted,
                 did=replay(
                     self._history.switches.until(switch.name, max(until_s, 0.0)),
                     self.dialect.value,
