@@ -50,10 +50,8 @@ class PathFirewalls:
         self, sender: PlanHost, receiver: PlanHost, packet: Packet
     ) -> Iterator[tuple[str, FirewallVerdict]]:
         """Yield a router's name and verdict for each set of rules that it has during the run."""
-        switch = sender.switch
-        while hop := self._next_hops.over(switch, receiver.switch):
-            ingress, egress = hop
-            router, switch = ingress.owner, egress.switch
+        for ingress, egress in self._next_hops.path(sender.switch, receiver.switch):
+            router = ingress.owner
             arriving = replace(packet, interface=ingress.interface)
             for _, commands in command_histories(self._plan, router):
                 firewall = RouterFirewall(self._plan, router, commands)

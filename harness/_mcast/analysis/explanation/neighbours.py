@@ -188,9 +188,9 @@ def _hops(case: TracedDatagram) -> Iterator[TracedDatagram]:
         network.hosts[case.enters_at or case.sender],
         network.hosts[case.destination or case.receiver],
     )
-    while (router := network.next_hops.over(here.switch, goal.switch)) is not None:
-        yield replace(case, enters_at=here.name, receiver=router[0].name, destination=goal.name)
-        here = router[1]
+    for ingress, egress in network.next_hops.path(here.switch, goal.switch):
+        yield replace(case, enters_at=here.name, receiver=ingress.name, destination=goal.name)
+        here = egress
     yield replace(case, enters_at=here.name, receiver=goal.name, destination="")
 
 

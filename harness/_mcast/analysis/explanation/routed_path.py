@@ -83,7 +83,10 @@ def _crossings(case: TracedDatagram) -> tuple[RouterCrossing, ...]:
         for crossings in (static, [*static, *_possible_crossings(case)]):
             if crossings and (found := _by_routes(case, crossings)) is not None:
                 return found
-    return tuple(_by_hops(case)) if any(host.forwards for host in network.plan.routers) else ()
+    if not any(host.forwards for host in network.plan.routers):
+        return ()
+    routers = network.next_hops.path(network.hosts[case.sender].switch, network.hosts[case.receiver].switch)
+    return tuple(RouterCrossing(heard=ingress, out=egress) for ingress, egress in routers)
 
 
 def has_other_route(case: TracedDatagram, crossing: RouterCrossing) -> bool:
@@ -118,14 +121,6 @@ def _possible_crossings(case: TracedDatagram) -> Iterator[RouterCrossing]:
             for ingress, out in permutations((host for host in plan.hosts if host.owner == owner), 2):
                 if ingress.forwards or plan.address_of(ingress).network != plan.address_of(out).network:
                     yield RouterCrossing(heard=ingress, out=out)
-
-
-def _by_hops(case: TracedDatagram) -> Iterator[RouterCrossing]:
-    hosts = case.network.hosts
-    switch, goal = hosts[case.sender].switch, hosts[case.receiver].switch
-    while (way := case.network.next_hops.over(switch, goal)) is not None:
-        yield RouterCrossing(heard=way[0], out=way[1])
-        switch = way[1].switch
 
 
 def _by_routes(case: TracedDatagram, routes: list[RouterCrossing]) -> tuple[RouterCrossing, ...] | None:

@@ -47,6 +47,12 @@ class NextHops:
             self._paths[there] = self._towards(there)
         return self._paths[there].get(here)
 
+    def path(self, switch: str, target: str) -> Iterator[tuple[PlanHost, PlanHost]]:
+        """Like ``over``, but yield the interfaces of every router between the two networks."""
+        while (router := self.over(switch, target)) is not None:
+            yield router
+            switch = router[1].switch
+
     def neighbour(self, interface: PlanHost, target: PlanHost) -> PlanHost:
         """Return the next hop from ``interface`` to ``target``: the target itself or a router interface."""
         way = self.over(interface.switch, target.switch)
