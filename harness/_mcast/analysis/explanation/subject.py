@@ -17,7 +17,7 @@ from _mcast.net.wire.igmp import ALL_HOSTS, ALL_V3_ROUTERS
 from _mcast.net.wire.mld import ALL_NODES, ALL_V2_ROUTERS
 from _mcast.plan.resolve.addresses import mac_bytes
 from _mcast.plan.types.impairment import without_redundant_limits
-from _mcast.plan.types.model import ActionKind, Cast, End, PlanStream
+from _mcast.plan.types.model import ActionKind, Cast, End, PlanHost, PlanStream
 from _mcast.scenario.profiles import DataPlane
 from ..observations.model import Igmp, TableUpdate
 from ..observations.multicast import FiltersSeen
@@ -161,23 +161,9 @@ class TracedDatagram:
 
     def to_packet(self, sizes: Sequence[int], state: ConntrackState | None = None) -> Packet:
         """Return the datagram as a filter sees it, in IP packets of the given sizes."""
-        stream, hosts = self.stream, self.network.hosts
-        if stream.cast is Cast.UNICAST:
-            source, target = (
-                hosts[name].unicast_for(stream.group)
-                for name in (self.sender, self.destination or self.receiver)
-            )
-        else:
-            source, target = hosts[self.sender].address_for(stream.group), stream.group
-        packet = udp_packet(
-            source,
-            target,
-            stream.port,
-            stream.hops,
-            sizes,
-            source_port=stream.source_port or EPHEMERAL_PORT,
-            state=state,
-            protocol=stream.protocol,
+        hosts = self.network.hosts
+        packet = stream_packet(
+            self.stream, hosts[self.sender], hosts[self.destination or self.receiver], sizes, state
         )
         started = self.network.history.started
         is_older = started is not None and started.kernel.startswith(("5.", "6."))
@@ -370,6 +356,23 @@ class TracedDatagram:
     def since(self, at_s: float) -> str:
         """Format a start time as "since 20.0 s", or as "since the start" if it is not after time 0."""
         return "since the start" if at_s <= 0 else f"since {format_time(at_s)}"
+
+
+def stream_packet(
+    stream: PlanStream,
+    sender: PlanHost,
+    receiver: PlanHost,
+    sizes: Sequence[int],
+    state: ConntrackState | None = None,
+) -> Packet:
+    """Return a stream's datagram between two interfaces, in IP packets of the given sizes."""
+    ends = sender.address_for(stream.group), stream.group
+    if stream.cast is Cast.UNICAST:
+        ends = sender.unicast_for(stream.group), receiver.unicast_for(stream.group)
+    port = stream.source_port or EPHEMERAL_PORT
+    return udp_packet(
+        *ends, stream.port, stream.hops, sizes, source_port=port, state=state, protocol=stream.protocol
+    )
 
 
 def link_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tuple[bool | None, str]:

@@ -9,9 +9,9 @@ from contextlib import suppress
 from dataclasses import replace
 
 from _mcast.analysis.explanation.lab_hosts.loaded_rules import recorded_firewall
+from _mcast.analysis.explanation.subject import stream_packet
 from _mcast.analysis.observations.history import History
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from _mcast.net.protocols.firewall.packet import Packet
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
@@ -19,7 +19,7 @@ from _mcast.plan.router_rules import command_histories, firewall_at
 from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.filtering import dropping_rule
 from _mcast.plan.types.filters import LimitEffect, SwitchFilter
-from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectProgram, PlanHost, PlanStream, Subject
+from _mcast.plan.types.model import Audience, Expectation, ExpectProgram, PlanHost, Subject
 from _mcast.verdict.counterexamples import as_counterexample
 from ..paths import networks_until, reachable_switches
 lazy from .program_fragments import observable_streams, program_streams
@@ -58,20 +58,12 @@ def fragment_assumptions(
     found: dict[tuple[str, str, str], str] = {}
     for flow in flows:
         for receiver in map(plan.host, flow.receivers):
-            packet = _packet(flow.stream, plan.host(flow.sender), receiver, flow.sizes)
+            packet = stream_packet(flow.stream, plan.host(flow.sender), receiver, flow.sizes)
             found |= dict.fromkeys(_differing_devices(history, packet, receiver, until_s), flow.stream.name)
     for (kind, name, template), traffic in found.items():
         reason = template.format(name, traffic)
         finding = AssumptionCode.KERNEL_VERSION.assumption(file=str(plan.file), reason=reason)
         yield as_counterexample(finding, **{kind: name})
-
-
-def _packet(stream: PlanStream, sender: PlanHost, receiver: PlanHost, sizes: tuple[int, ...]) -> Packet:
-    ends = sender.address_for(stream.group), stream.group
-    if stream.cast is Cast.UNICAST:
-        ends = sender.unicast_for(stream.group), receiver.unicast_for(stream.group)
-    port = stream.source_port or EPHEMERAL_PORT
-    return udp_packet(*ends, stream.port, stream.hops, sizes, source_port=port, protocol=stream.protocol)
 
 
 def _differing_devices(
