@@ -80,35 +80,29 @@ class Row:
 def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
     """Convert the outcome of a run to the result that the overview grid displays."""
     plan = outcome.plan
-    name = plan.name
     state = _state(outcome, skipped=skipped)
     accepted = tuple(map(str, outcome.accepted))
     reviewed = (*outcome.review.outages, *map(str, outcome.review.warnings), *accepted)
     change = (outcome.review.change,) if outcome.review.change else ()
     notes = (*change, *collect_notes(outcome.verdicts, outcome.impairments, outcome.remarks), *reviewed)
-    if state == _PASSED:
-        return Result(
-            name=name,
-            title=plan.title,
-            backend=outcome.backend,
-            state=state,
-            notes=notes,
-            accepted=accepted,
-            assumptions=outcome.open_assumptions,
-        )
-    wrong = [verdict for verdict in outcome.verdicts if verdict.status is not Status.PASSED]
-    return Result(
-        name=name,
+    result = Result(
+        name=plan.name,
         title=plan.title,
         backend=outcome.backend,
         state=state,
-        reason=_reason(outcome, wrong),
-        findings=tuple(map(_finding, wrong)),
         notes=notes,
-        again=outcome.replay,
-        whole=shlex.join(("mcast", "report", str(outcome.folder))) if outcome.folder else "",
         accepted=accepted,
         assumptions=outcome.open_assumptions,
+    )
+    if state == _PASSED:
+        return result
+    wrong = [verdict for verdict in outcome.verdicts if verdict.status is not Status.PASSED]
+    return replace(
+        result,
+        reason=_reason(outcome, wrong),
+        findings=tuple(map(_finding, wrong)),
+        again=outcome.replay,
+        whole=shlex.join(("mcast", "report", str(outcome.folder))) if outcome.folder else "",
     )
 
 
