@@ -10,7 +10,7 @@ lazy from _mcast.scenario.sections.tools import DiscoveryUse
 from ..types.model import Cast as StreamCast
 from ..types.model import PlanStream
 from .cluster_nodes import PlanClusterNodes, starts
-from .probe_replies import unicast_stream_number
+from .probe_replies import build_reply_streams
 lazy from ..types.tool_use import Use
 
 
@@ -74,26 +74,10 @@ class PlanDiscovery(PlanClusterNodes):
 
     def answers(self) -> tuple[PlanStream, ...]:
         """Return the multicast request stream and the unicast reply stream."""
-        questions = PlanStream(
-            name=self.name,
-            number=self.number,
-            cast=StreamCast.MULTICAST,
-            group=self.group,
-            port=self.port,
-            source_port=self.port,
-            source_specific=False,
-            senders=self.hosts,
-            receivers=self.hosts,
-            watchers=(),
-            period_s=self.interval_s,
-            size=self.size,
-            ttl=self.hops,
-            start_s=self.start_s,
-            stop_s=self.stop_s,
+        (replies,) = build_reply_streams(
+            self, senders=self.hosts, port=self.port, source_port=self.port, size=self.size, hops=self.hops
         )
-        return questions, replace(
-            questions, number=unicast_stream_number(self.number), cast=StreamCast.UNICAST
-        )
+        return replace(replies, number=self.number, cast=StreamCast.MULTICAST), replies
 
     def settings(self) -> tuple[str, ...]:
         """Return a short description of each discovery setting, for the text form of a plan."""

@@ -2,7 +2,7 @@
 
 import math
 from dataclasses import dataclass, replace
-from typing import ClassVar, Self
+from typing import Any, ClassVar, Self
 
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.probes.cast import AnswerCast
@@ -108,15 +108,7 @@ class PlanSsmping(SsmpingdClients):
     @classmethod
     def planned(cls, use: Use[SsmpingUse]) -> Self:
         """Plan the tool from its scenario entry, collecting validation errors."""
-        written = use.written
-        hosts = _clients(use, "ssmping", written.ssmping)
-        return cls(
-            **use.common,
-            hosts=hosts,
-            server=use.names.canonical(written.server),
-            count=written.count,
-            size=written.size,
-        )
+        return cls(**use.common, **_client_fields(use, "ssmping", use.written.ssmping))
 
     @property
     def heard_group(self) -> Address:
@@ -139,16 +131,8 @@ class PlanAsmping(SsmpingdClients):
     @classmethod
     def planned(cls, use: Use[AsmpingUse]) -> Self:
         """Plan the tool from its scenario entry, collecting validation errors."""
-        written = use.written
-        hosts = _clients(use, "asmping", written.asmping)
-        return cls(
-            **use.common,
-            hosts=hosts,
-            server=use.names.canonical(written.server),
-            group=written.group,
-            count=written.count,
-            size=written.size,
-        )
+        fields = _client_fields(use, "asmping", use.written.asmping)
+        return cls(**use.common, **fields, group=use.written.group)
 
     @property
     def heard_group(self) -> Address:
@@ -167,10 +151,13 @@ class PlanAsmping(SsmpingdClients):
         return server, f"group {self.group}", *others
 
 
-def _clients(use: Use[SsmpingUse] | Use[AsmpingUse], key: str, written: tuple[str, ...]) -> tuple[str, ...]:
+def _client_fields(
+    use: Use[SsmpingUse] | Use[AsmpingUse], key: str, written: tuple[str, ...]
+) -> dict[str, Any]:
+    """Resolve the server and the clients, and return the fields that both tools have."""
     server = use.names.canonical(use.written.server)
     is_known = use.node("server", server, use.names.nodes)
     hosts = use.hosts(key, written, but=server, too_few="no client nodes are selected")
     if is_known and server in hosts:
         use.mistake(key, f"{server} runs the ssmpingd server, so it cannot also be a client")
-    return hosts
+    return {"hosts": hosts, "server": server, "count": use.written.count, "size": use.written.size}
