@@ -1,7 +1,7 @@
 """The base class of all scenario models."""
 
 from collections.abc import Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from pydantic import BaseModel, ConfigDict
 
@@ -16,3 +16,7 @@ class Strict(BaseModel):
 
     Each hint states where the key belongs.
     """
+
+    def given_values(self, names: Mapping[str, str]) -> dict[str, Any]:
+        """Return the values that the file specifies for the keys of ``names``, under their new names."""
+        return {name: getattr(self, key) for key, name in names.items() if key in self.model_fields_set}

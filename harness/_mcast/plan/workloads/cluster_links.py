@@ -183,9 +183,4 @@ def _with_keys(settings: KnetSettings, written: KnetKeys) -> KnetSettings:
 
 
 def _with_link_keys(link: KnetLink, written: ClusterLinkUse | None) -> KnetLink:
-    if written is None:
-        return link
-    given = written.model_fields_set
-    return replace(
-        link, **{field: getattr(written, key) for key, field in _LINK_FIELDS.items() if key in given}
-    )
+    return link if written is None else replace(link, **written.given_values(_LINK_FIELDS))

@@ -14,6 +14,7 @@ from _mcast.config.cluster import ClusterConfig, KnetSettings, QuorumOptions, Ti
 from _mcast.errors import ScenarioError
 from _mcast.net.protocols.totem.group import group_of
 from _mcast.scenario.cluster_config.audit import audit
+from _mcast.scenario.cluster_config.cmap import without_none
 from _mcast.scenario.cluster_config.corosync_rejections import REJECTED, quorum_conflicts
 from _mcast.scenario.cluster_config.read import read
 from _mcast.scenario.sections.tools import CorosyncSettings, CorosyncUse
@@ -171,7 +172,7 @@ def ring_settings(
     """
     here = {key: getattr(written, key) for key in written.model_fields_set}
     defaults = {key: field.default for key, field in CorosyncSettings.model_fields.items()}
-    chosen = ChainMap(_given(here), _configured_keys(found), _common_keys(cluster), defaults)
+    chosen = ChainMap(without_none(**here), _configured_keys(found), _common_keys(cluster), defaults)
     name, group = chosen["cluster_name"], chosen["group"]
     uses_group = Transport(chosen["transport"]).needs_multicast
     if group is not None and not uses_group and group.version != use.common["version"]:
@@ -197,16 +198,14 @@ def _configured_keys(found: ClusterConfig | None) -> dict[str, Any]:
     """
     if found is None:
         return {}
-    return _given(
-        {
-            "cluster_name": found.name or None,
-            "transport": found.transport,
-            "group": found.group,
-            "broadcast": found.broadcast,
-            "port": found.port,
-            "ttl": found.ttl,
-            "netmtu": found.net_mtu,
-        }
+    return without_none(
+        cluster_name=found.name or None,
+        transport=found.transport,
+        group=found.group,
+        broadcast=found.broadcast,
+        port=found.port,
+        ttl=found.ttl,
+        netmtu=found.net_mtu,
     )
 
 
@@ -225,10 +224,6 @@ def _common_keys(cluster: CorosyncFields | None) -> dict[str, Any]:
         "ttl": cluster.hops,
         "netmtu": cluster.net_mtu,
     }
-
-
-def _given(values: dict[str, Any]) -> dict[str, Any]:
-    return {key: value for key, value in values.items() if value is not None}
 
 
 def _with_written(times: Times, written: CorosyncSettings) -> Times:

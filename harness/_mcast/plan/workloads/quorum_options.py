@@ -2,12 +2,10 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from _mcast.config.cluster import ClusterConfig, QuorumDevice, QuorumOptions
 from _mcast.scenario.sections.cluster_options import QuorumDeviceUse
 from _mcast.scenario.sections.tools import CorosyncUse
-from _mcast.scenario.strict import Strict
 from ..types.tool_use import Use
 from .cluster_links import find_interface
 
@@ -38,7 +36,7 @@ def plan_quorum_options(
     """
     written = use.written
     options = QuorumOptions() if found is None else replace(found.quorum, expected_votes=found.expected_votes)
-    options = replace(options, **_given(written, _OPTION_FIELDS))
+    options = replace(options, **written.given_values(_OPTION_FIELDS))
     if "auto_tie_breaker" in written.model_fields_set:
         options = _with_tie_breaker(use, options, ids)
     device = options.device
@@ -54,10 +52,6 @@ def plan_quorum_options(
     return replace(options, device=device if host else None), host
 
 
-def _given(written: Strict, fields: Mapping[str, str]) -> dict[str, Any]:
-    return {field: getattr(written, key) for key, field in fields.items() if key in written.model_fields_set}
-
-
 def _with_tie_breaker(use: Use[CorosyncUse], options: QuorumOptions, ids: Mapping[str, int]) -> QuorumOptions:
     names = tuple(map(use.names.canonical, use.written.auto_tie_breaker))
     if len(names) == 1 and names[0] in _ORDERS:
@@ -69,7 +63,7 @@ def _with_tie_breaker(use: Use[CorosyncUse], options: QuorumOptions, ids: Mappin
 def _with_device_keys(
     use: Use[CorosyncUse], configured: QuorumDevice | None, written: QuorumDeviceUse, ids: Mapping[str, int]
 ) -> QuorumDevice:
-    device = replace(configured or QuorumDevice(host=""), **_given(written, _DEVICE_FIELDS))
+    device = replace(configured or QuorumDevice(host=""), **written.given_values(_DEVICE_FIELDS))
     if written.votes is None and (configured is None or configured.algorithm != device.algorithm):
         device = replace(device, votes=1 if device.algorithm == "ffsplit" else None)
     if "tie_breaker" in written.model_fields_set:

@@ -169,7 +169,7 @@ def knet_settings(cmap: Cmap, nodes: tuple[ClusterNode, ...]) -> KnetSettings:
         links=tuple(_link(cmap, number) for number in numbers),
         cipher=cipher,
         hash=digest,
-        **_given(
+        **without_none(
             link_mode=modes.get(text(cmap, "totem.link_mode")),
             pmtud_interval_s=_positive(cmap, "totem.knet_pmtud_interval"),
             mtu=_positive(cmap, "totem.knet_mtu"),
@@ -181,7 +181,7 @@ def _link(cmap: Cmap, number: int) -> KnetLink:
     prefix = f"totem.interface.{number}."
     return KnetLink(
         number=number,
-        **_given(
+        **without_none(
             port=_positive(cmap, f"{prefix}mcastport"),
             priority=_positive(cmap, f"{prefix}knet_link_priority"),  # corosync replaces 0 with the default
             ping_interval_s=_seconds(cmap, f"{prefix}knet_ping_interval"),
@@ -219,7 +219,7 @@ def quorum_options(cmap: Cmap) -> QuorumOptions:
         auto_tie_breaker_node=preferred or "lowest",
         allow_downscale=bool(_positive(cmap, "quorum.allow_downscale")),
         device=_device(cmap) if text(cmap, "quorum.device.model") else None,
-        **_given(last_man_standing_window_s=_seconds(cmap, "quorum.last_man_standing_window")),
+        **without_none(last_man_standing_window_s=_seconds(cmap, "quorum.last_man_standing_window")),
     )
 
 
@@ -237,7 +237,7 @@ def _device(cmap: Cmap) -> QuorumDevice:
         votes=integer(cmap.get("quorum.device.votes")),
         keep_active_partition_tie_breaker=text(cmap, f"{net}keep_active_partition_tie_breaker").lower()
         not in {"off", "no", "0"},
-        **_given(
+        **without_none(
             port=_positive(cmap, f"{net}port"),
             algorithm=text(cmap, f"{net}algorithm") or None,
             tie_breaker=_positive(cmap, f"{net}tie_breaker") or text(cmap, f"{net}tie_breaker") or None,
@@ -258,5 +258,6 @@ def _seconds(cmap: Cmap, key: str) -> float | None:
     return None if milliseconds is None else milliseconds / 1000
 
 
-def _given(**values: object) -> dict[str, Any]:
+def without_none(**values: object) -> dict[str, Any]:
+    """Return the values that are set, so that the other keys keep their defaults."""
     return {key: value for key, value in values.items() if value is not None}
