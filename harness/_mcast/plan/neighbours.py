@@ -97,8 +97,7 @@ def has_unknown_behaviour(plan: Plan) -> bool:
 
 def has_packet_filters(plan: Plan) -> bool:
     """Return whether a node has a ``firewall``, or a switch has a filter or storm control at any time."""
-    switches = (*plan.switches, *(switch for action in plan.actions for switch in action.switches))
-    if any(host.firewall for host in plan.hosts) or any(switch.filters for switch in switches):
+    if any(host.firewall for host in plan.hosts) or plan.has_filters:
         return True
     return any(config.storm_control for _, config in snooping_configurations(plan))
 

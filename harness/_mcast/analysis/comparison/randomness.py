@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 
 from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from _mcast.plan.snooping_settings import snooping_configurations
 from _mcast.plan.topology.links import Cable, link_cable
 from _mcast.plan.types.impairment import FrameKind, Impairment, kinds_of
 from _mcast.plan.types.model import Cast, End, ImpairedEnd, Plan, PlanStream
@@ -149,7 +150,10 @@ class LossyLinkSides:
         self._ports = {
             (switch.name, port.name): port.peer for switch in plan.switches for port in switch.ports
         }
-        self._queriers = tuple(_queriers(plan))
+        self._queriers = {
+            name for name, config in snooping_configurations(plan) if config.querier is not None
+        }
+        self._queriers.update(host.name for host in plan.querying_hosts)
         self._beyond = tuple(
             (cable, self._joined(cable[1].device, cut=cable))
             for cable in self._cables
@@ -185,14 +189,3 @@ def _cables(plan: Plan) -> Iterator[Cable]:
     for host in plan.hosts:
         yield End(device=host.switch, port=host.port), End(device=host.name, port="eth0")
     yield from map(link_cable, plan.links)
-
-
-def _queriers(plan: Plan) -> Iterator[str]:
-    """Yield every device that has a querier at any time."""
-    for switch in plan.switches:
-        if any(config.querier is not None for config in switch.behaviour.values()):
-            yield switch.name
-    for action in plan.actions:
-        if any(config.querier is not None for config in action.behaviour.values()):
-            yield action.target
-    yield from (host.name for host in plan.querying_hosts)

@@ -16,7 +16,6 @@ from _mcast.plan.resolve.device_names import chassis_of, is_cable
 from _mcast.plan.topology.bonds import HOST_PORT
 from _mcast.plan.types.live_ports import PortStatus
 from _mcast.plan.types.model import Cast, End, Plan, PlanStream
-lazy from _mcast.config.cluster import Transport
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.model import ClusterLink
@@ -149,7 +148,7 @@ def _explain_datagram(
     case = build_case(network, stream, sender, receiver, due_s)
     delivered = _delivered(case, number)
     cluster = cluster_of(case) if number >= 0 else None
-    if cluster is not None and _uses_knet(cluster, sender):
+    if cluster is not None and cluster.on(sender).uses_knet:
         found = _explain_knet(case, cluster, delivered)
     else:
         found = _explain_hops(case, number, delivered)
@@ -231,10 +230,6 @@ def explain_down_link(
     else:
         effect = f"kronosnet link {number} from {node} to {peer} has not come up"
     return with_chassis_names(network, sentences(network, cause, effect))
-
-
-def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
-    return cluster.on(node).transport is Transport.KNET
 
 
 def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:

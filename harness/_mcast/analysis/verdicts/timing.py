@@ -14,7 +14,7 @@ from _mcast.plan.types.model import ExpectHeal, ExpectStop
 from ..observations.history import History
 from ..observations.schedule import first_due
 from . import phrases
-from .delivery import LOST
+from .delivery import lost
 from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data
 from .pairs import Pair, Selection, Violation, select
 
@@ -142,11 +142,7 @@ def evaluate_recovery(history: History, expectation: ExpectHeal) -> Finding:
     selection = select(history, subject)
     if nothing := finding_without_data(selection, subject, expected, demands=True):
         return nothing
-    violations = [
-        Violation(pair=pair, number=number, arrived=False, what=LOST)
-        for pair in selection.pairs
-        if (number := pair.first_missing()) is not None
-    ]
+    violations = [lost(pair) for pair in selection.pairs if pair.first_missing() is not None]
     since_s = min(expectation.since_s, by_s)
     whole = select(history, replace(subject, from_s=since_s))
     return compose(
@@ -184,8 +180,8 @@ def _recovered_s(pair: Pair) -> float | None:
 
     Return None if the last datagram was lost.
     """
-    lost = pair.last_missing()
-    if lost is None:
+    last_lost = pair.last_missing()
+    if last_lost is None:
         return pair.stream.sent_at(pair.first_evaluated())
-    after = pair.narrowed(lost + 1, pair.last_evaluated() + 1)
+    after = pair.narrowed(last_lost + 1, pair.last_evaluated() + 1)
     return pair.stream.sent_at(after.first_evaluated()) if after.parts else None
