@@ -63,7 +63,7 @@ class LinkPower:
 
     def affects(self, aggregate: Aggregate) -> bool:
         """Return whether any member link of a bond ends on a device that is off."""
-        return any(self._off & self._devices(member) for member in _members(aggregate))
+        return any(self._off & self._devices(member) for member in aggregate.members)
 
     def update(self) -> Iterator[tuple[tuple[Cable, ...], bool]]:
         """Yield (per-VLAN links, new state) for each physical link that has gained or lost power."""
@@ -83,7 +83,7 @@ class LinkPower:
         """Yield (member link, whether it should be up) for every bond that still has a usable member."""
         for aggregate in self._aggregates:
             if usable := self._usable(aggregate):
-                yield from ((member, member in usable) for member in _members(aggregate))
+                yield from ((member, member in usable) for member in aggregate.members)
 
     def stands_in_for(self, switch: str) -> tuple[str, ...]:
         """Return the running MLAG peers whose bond members are simulated on the powered-off ``switch``."""
@@ -105,7 +105,7 @@ class LinkPower:
     def _usable(self, aggregate: Aggregate) -> list[AggregateMember]:
         return [
             member
-            for member in _members(aggregate)
+            for member in aggregate.members
             if (aggregate.host, member.cable) not in self._unplugged and not self._off & self._devices(member)
         ]
 
@@ -117,10 +117,6 @@ class LinkPower:
         switches = named.intersection(self._switches)
         hosts = {near, far}.difference(self._switches)
         return switches | hosts if len(switches | hosts) > 1 else {near, far}
-
-
-def _members(aggregate: Aggregate) -> list[AggregateMember]:
-    return [AggregateMember(aggregate=aggregate, cable=cable) for cable in aggregate.written.interfaces]
 
 
 def _device(end: End) -> str:

@@ -79,6 +79,11 @@ class Aggregate:
     case: BondCase = USUAL_CASE
 
     @property
+    def members(self) -> tuple[AggregateMember, ...]:
+        """The member links, in the order of the bond's interfaces."""
+        return tuple(AggregateMember(aggregate=self, cable=cable) for cable in self.written.interfaces)
+
+    @property
     def is_round_robin(self) -> bool:
         """Whether the host's end sends on its links in turn."""
         return self.written.mode is BondMode.BALANCE_RR
@@ -231,11 +236,7 @@ class Aggregates:
     def members_at(self, end: End) -> tuple[AggregateMember, ...]:
         """Return the member links of the aggregate that has a link end, or none for any other link end."""
         aggregate = self._by_end.get(end)
-        if aggregate is None:
-            return ()
-        return tuple(
-            AggregateMember(aggregate=aggregate, cable=cable) for cable in aggregate.written.interfaces
-        )
+        return () if aggregate is None else aggregate.members
 
     def member(self, name: str) -> AggregateMember | None:
         """Look up a member link by a name such as ``n1:eno2``.
@@ -247,9 +248,7 @@ class Aggregates:
     def member_at(self, end: End, position: int) -> AggregateMember | None:
         """Return a member link of the aggregate that has a link end, or None if no aggregate has it."""
         aggregate = self._by_end.get(end)
-        if aggregate is None:
-            return None
-        return AggregateMember(aggregate=aggregate, cable=aggregate.written.interfaces[position])
+        return None if aggregate is None else aggregate.members[position]
 
     def is_down(self, member: AggregateMember) -> bool:
         """Return whether a member link is down."""

@@ -114,16 +114,12 @@ def _host_impairments(network: Network) -> Iterator[tuple[Loc, str, written.Cabl
 
     Each interface of a multihomed host may have separate impairments.
     """
-    for name, nodes in network.nodes.items():
-        loc: Loc = ("network", "nodes", name)
-        yield loc, name, nodes.impair
-        for nic, plugged in (nodes.nics or {}).items():
-            yield (*loc, "nics", nic), interface_name(name, nic), plugged.impair
-    for name, router in network.routers.items():
-        loc = ("network", "routers", name)
-        yield loc, name, router.impair
-        for nic, connected in (router.nics or {}).items():
-            yield (*loc, "nics", nic), interface_name(name, nic), connected.impair
+    for section, hosts in (("nodes", network.nodes), ("routers", network.routers)):
+        for name, host in hosts.items():
+            loc: Loc = ("network", section, name)
+            yield loc, name, host.impair
+            for nic, plugged in (host.nics or {}).items():
+                yield (*loc, "nics", nic), interface_name(name, nic), plugged.impair
 
 
 class _ImpairmentCollector:
