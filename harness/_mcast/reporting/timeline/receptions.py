@@ -63,6 +63,16 @@ def _names(plan: Plan, stream: PlanStream, receiver: str) -> tuple[str, str]:
     return f"{stream.name} (unicast)", str(plan.host(receiver).unicast_for(stream.group))
 
 
+def _timeline(
+    plan: Plan, stream: PlanStream, sender: str, receiver: str, spans: tuple[ReceptionInterval, ...]
+) -> PairTimeline:
+    name, group = _names(plan, stream, receiver)
+    is_unicast = stream.cast is Cast.UNICAST
+    return PairTimeline(
+        stream=name, group=group, sender=sender, receiver=receiver, spans=spans, is_unicast=is_unicast
+    )
+
+
 def _tool_pairs(history: History) -> Iterator[PairTimeline]:
     """Yield the reception of probe tool replies for each sender-receiver pair."""
     plan = history.plan
@@ -85,15 +95,7 @@ def _tool_pairs(history: History) -> Iterator[PairTimeline]:
                     (row, first - 1, min(end - 1, settled)) for first, end in requests if first <= settled
                 ]
                 if receiver != sender and parts:
-                    name, group = _names(plan, stream, receiver)
-                    yield PairTimeline(
-                        stream=name,
-                        group=group,
-                        sender=sender,
-                        receiver=receiver,
-                        spans=_spans(stream, parts),
-                        is_unicast=stream.cast is Cast.UNICAST,
-                    )
+                    yield _timeline(plan, stream, sender, receiver, _spans(stream, parts))
 
 
 def _requests(history: History, tool: int, stream: PlanStream, receiver: str, sender: str) -> Spans:
@@ -121,20 +123,11 @@ def _stream_pairs(history: History) -> Iterator[PairTimeline]:
             until_s=min(plan.duration_s, history.known_until_s),
         )
         known: dict[tuple[tuple[bytes, int, int], ...], tuple[ReceptionInterval, ...]] = {}
-        names = {host.name: _names(plan, stream, host.name) for host in plan.hosts}
         for pair in judged.select(history, subject).pairs:
             key = tuple((bytes(row[start:end]), start, end) for row, start, end in pair.parts)
             if (spans := known.get(key)) is None:
                 spans = known[key] = _spans(stream, pair.parts)
-            name, group = names[pair.receiver]
-            yield PairTimeline(
-                stream=name,
-                group=group,
-                sender=pair.sender,
-                receiver=pair.receiver,
-                spans=spans,
-                is_unicast=stream.cast is Cast.UNICAST,
-            )
+            yield _timeline(plan, stream, pair.sender, pair.receiver, spans)
 
 
 def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[ReceptionInterval, ...]:
