@@ -21,16 +21,14 @@ from _mcast.net.protocols.fragments import (
     scaled_timeout_s,
 )
 from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
-from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectDelivery, Plan, Subject
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
 from ..explanation.fragments import incomplete_share
-from ..explanation.network_state import NetworkState
 from ..explanation.trace import build_case
 from ..observations.history import History
 from .host_load import end_time_s
-lazy from .filters.program_fragments import program_streams
+lazy from .filters.program_fragments import network_for, program_streams
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """The margin allows for other random losses, and for drivers with somewhat larger buffers."""
@@ -154,9 +152,7 @@ def _fills_bridge(history: History, bridge: str, version: int, from_s: float, un
 def _shares_at(history: History, flow: FragmentedFlow, bridge: str, until_s: float) -> dict[str, float]:
     """Return the share of a flow's datagrams that may be incomplete at a bridge, for each host behind it."""
     stream, end_s = flow.stream, min(until_s, flow.stream.stop_s)
-    if stream.number == history.unused_stream_number:
-        history = history.with_datagram(with_ipv6_hosts(history.plan), stream, (), has_arrived=False)
-    network = NetworkState(history, until_s)
+    network = network_for(history, stream, until_s)
     # A bridge also reassembles the flooded datagrams that none of its hosts has requested.
     attached = (host.name for host in network.plan.hosts if network.switches[host.switch].chassis == bridge)
     times_s = [end_s, *(step.at_s for step in history.steps if stream.start_s < step.at_s < end_s)]

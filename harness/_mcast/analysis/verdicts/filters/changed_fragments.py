@@ -5,17 +5,16 @@ Neither the model nor a lab changes the packets at a ``forward_firewall``, so bo
 
 from itertools import pairwise
 
-from _mcast.analysis.explanation.network_state import NetworkState
 from _mcast.analysis.explanation.routed_path import crossed_links
 from _mcast.analysis.explanation.subject import TracedDatagram
 from _mcast.analysis.explanation.trace import build_case
 from _mcast.analysis.observations.history import History
 from _mcast.net.protocols.fragments import MTU_MARGIN
-from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.filters import LimitEffect
 from _mcast.plan.types.model import Expectation
 from ..host_load import end_time_s
 from .later_fragments import evaluated_flows
+from .program_fragments import network_for
 
 _LIMIT = (
     "a real bridge like {} can deliver the datagrams from {} to {}, because its firewall {}; only a bridge "
@@ -30,10 +29,7 @@ def describe_fragment_limit(history: History, expectation: Expectation) -> str:
     if not effects:
         return ""
     for flow in evaluated_flows(history, expectation):
-        own = history
-        if flow.stream.number == history.unused_stream_number:  # the datagrams of a program
-            own = history.with_datagram(with_ipv6_hosts(plan), flow.stream, (), has_arrived=False)
-        network = NetworkState(own, at_s)
+        network = network_for(history, flow.stream, at_s)
         for receiver in flow.receivers:
             if LimitEffect.DIVIDED not in effects and flow.stream.size > plan.host(receiver).mtu:
                 continue  # the receiver would drop the unfragmented datagram

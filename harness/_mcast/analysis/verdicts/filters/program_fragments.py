@@ -11,6 +11,7 @@ from _mcast.analysis.observations.multicast import MulticastLog
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.fragments import udp_payload
 from _mcast.net.wire.membership import Address
+from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.model import Cast, PlanStream
 
 _INSTANT_S = 1e-3
@@ -29,6 +30,13 @@ def observable_streams(history: History, until_s: float) -> Iterator[PlanStream]
 
 def _members(logs: Iterable[MulticastLog], group: str) -> Iterator[MulticastLog]:
     return (log for log in logs if any(group in sample.groups for sample in log.samples))
+
+
+def network_for(history: History, stream: PlanStream, at_s: float) -> NetworkState:
+    """Return the network in which a stream can be traced, even if it represents a program's datagrams."""
+    if stream.number == history.unused_stream_number:
+        history = history.with_datagram(with_ipv6_hosts(history.plan), stream, (), has_arrived=False)
+    return NetworkState(history, at_s)
 
 
 def program_streams(history: History, until_s: float) -> Iterator[PlanStream]:
