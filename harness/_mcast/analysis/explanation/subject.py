@@ -366,9 +366,10 @@ def stream_packet(
     state: ConntrackState | None = None,
 ) -> Packet:
     """Return a stream's datagram between two interfaces, in IP packets of the given sizes."""
-    ends = sender.address_for(stream.group), stream.group
     if stream.cast is Cast.UNICAST:
         ends = sender.unicast_for(stream.group), receiver.unicast_for(stream.group)
+    else:
+        ends = sender.address_for(stream.group), stream.group
     port = stream.source_port or EPHEMERAL_PORT
     return udp_packet(
         *ends, stream.port, stream.hops, sizes, source_port=port, state=state, protocol=stream.protocol

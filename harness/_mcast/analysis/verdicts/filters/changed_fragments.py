@@ -14,7 +14,7 @@ from _mcast.plan.types.filters import LimitEffect
 from _mcast.plan.types.model import Expectation
 from ..host_load import end_time_s
 from .later_fragments import evaluated_flows
-from .program_fragments import network_for
+lazy from .program_fragments import network_for
 
 _LIMIT = (
     "a real bridge like {} can deliver the datagrams from {} to {}, because its firewall {}; only a bridge "
