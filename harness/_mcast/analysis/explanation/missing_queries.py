@@ -7,10 +7,9 @@ from _mcast.net.wire.igmp import ALL_HOSTS
 from _mcast.net.wire.mld import ALL_NODES
 from _mcast.plan.types.model import Cast
 from .network_state import NetworkState
-from .queriers import trace_lost_queries, trace_never_queried, trace_no_query_since
+from .queriers import trace_lost_queries, trace_missing_queries
 from .shared_querier import explain_untagged_queries
-from .subject import TracedDatagram
-from .trace import hops_between
+from .trace import build_case
 
 
 def explain_missing_queries(
@@ -24,19 +23,11 @@ def explain_missing_queries(
     if not network.plan.streams or network.reaches_real_switch(network.hosts[host].switch):
         return ()
     group = ALL_HOSTS if dialect is Dialect.IGMP else ALL_NODES
-    case = TracedDatagram(
-        network=network,
-        stream=replace(network.plan.streams[0], cast=Cast.MULTICAST, group=group),
-        sender=host,
-        receiver=host,
-        at_s=at_s,
-        tracer=hops_between,
-    )
+    stream = replace(network.plan.streams[0], cast=Cast.MULTICAST, group=group)
+    case = build_case(network, stream, host, host, at_s)
     switch = network.hosts[host].switch
     if lost := tuple(trace_lost_queries(case, switch, host)):
         return tuple(map(str, lost))
     if untagged := explain_untagged_queries(case, switch):
         return (str(untagged),)
-    queries = case.queries(switch)
-    found = trace_no_query_since(case, switch, queries[-1]) if queries else trace_never_queried(case, switch)
-    return tuple(map(str, found))
+    return tuple(map(str, trace_missing_queries(case, switch)))

@@ -16,7 +16,6 @@ from _mcast.plan.resolve.device_names import chassis_of, is_cable
 from _mcast.plan.topology.bonds import HOST_PORT
 from _mcast.plan.types.live_ports import PortStatus
 from _mcast.plan.types.model import Cast, End, Plan, PlanStream
-lazy from _mcast.config.cluster import Transport
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
 from ..observations.model import ClusterLink
@@ -84,9 +83,7 @@ def unexplained_passages(history: History, stream: PlanStream) -> Iterator[Passa
     at_s = stream.sent_at(number)
     network = NetworkState(history, at_s)
     for sender, receiver in product(stream.senders, dict.fromkeys((*stream.receivers, *stream.watchers))):
-        case = TracedDatagram(
-            network=network, stream=stream, sender=sender, receiver=receiver, at_s=at_s, tracer=hops_between
-        )
+        case = build_case(network, stream, sender, receiver, at_s)
         if _delivered(case, number) is not False:
             continue
         if is_watched_at_interface(case):
@@ -148,12 +145,10 @@ def _explain_datagram(
     number = _number(history, stream, at_s)
     due_s = max(stream.sent_at(number), 0.0) if number >= 0 else at_s
     network = NetworkState(history, due_s)
-    case = TracedDatagram(
-        network=network, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
-    )
+    case = build_case(network, stream, sender, receiver, due_s)
     delivered = _delivered(case, number)
     cluster = cluster_of(case) if number >= 0 else None
-    if cluster is not None and _uses_knet(cluster, sender):
+    if cluster is not None and cluster.on(sender).uses_knet:
         found = _explain_knet(case, cluster, delivered)
     else:
         found = _explain_hops(case, number, delivered)
@@ -222,14 +217,7 @@ def explain_down_link(
     """State why the first node in ``ends`` considers a kronosnet link to the second node to be down."""
     network = NetworkState(history, at_s)
     node, peer = ends
-    case = TracedDatagram(
-        network=network,
-        stream=replace(cluster.answers()[0], cast=Cast.UNICAST),
-        sender=node,
-        receiver=peer,
-        at_s=at_s,
-        tracer=hops_between,
-    )
+    case = build_case(network, replace(cluster.answers()[0], cast=Cast.UNICAST), node, peer, at_s)
     cluster = history.clusters.as_configured(cluster, at_s)
     links = (*cluster.on(node).knet.links, *cluster.knet.links)
     link = next((link for link in links if link.number == number), None)
@@ -242,10 +230,6 @@ def explain_down_link(
     else:
         effect = f"kronosnet link {number} from {node} to {peer} has not come up"
     return with_chassis_names(network, sentences(network, cause, effect))
-
-
-def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
-    return cluster.on(node).transport is Transport.KNET
 
 
 def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:
@@ -328,6 +312,15 @@ def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Ho
     if delivered is False and all(hop.passes and not hop.unknown for hop in (*hops, last)):
         last = with_bridge_memory(between, last)
     return (*hops, last)
+
+
+def build_case(
+    network: NetworkState, stream: PlanStream, sender: str, receiver: str, at_s: float
+) -> TracedDatagram:
+    """Return a datagram whose hops, including those across a VXLAN's underlay, can be traced."""
+    return TracedDatagram(
+        network=network, stream=stream, sender=sender, receiver=receiver, at_s=at_s, tracer=hops_between
+    )
 
 
 def hops_between(case: TracedDatagram) -> Iterator[Hop]:

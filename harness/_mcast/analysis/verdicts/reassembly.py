@@ -21,17 +21,14 @@ from _mcast.net.protocols.fragments import (
     scaled_timeout_s,
 )
 from _mcast.plan.fragmented_flows import FragmentedFlow, fragmented_flows
-from _mcast.plan.settings.hosts import with_ipv6_hosts
 from _mcast.plan.types.model import Audience, Cast, Expectation, ExpectDelivery, Plan, Subject
 from _mcast.plan.types.tools import PlanTool
 from _mcast.verdict.counterexamples import as_counterexample
 from ..explanation.fragments import incomplete_share
-from ..explanation.network_state import NetworkState
-from ..explanation.subject import TracedDatagram
-from ..explanation.trace import hops_between
+from ..explanation.trace import build_case
 from ..observations.history import History
 from .host_load import end_time_s
-lazy from .filters.program_fragments import program_streams
+lazy from .filters.program_fragments import network_for, program_streams
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """The margin allows for other random losses, and for drivers with somewhat larger buffers."""
@@ -46,10 +43,10 @@ _BRIDGE_REASON = (
 
 
 def reassembly_assumptions(
-    history: History, subject: Subject, flows: Sequence[FragmentedFlow], *, is_predicted: bool
+    history: History, subject: Subject, flows: Sequence[FragmentedFlow]
 ) -> Iterator[Assumption]:
     """Yield an assumption for the first evaluated receiver whose memory could be full."""
-    plan = history.plan
+    plan, is_predicted = history.plan, history.is_predicted
     if not history.reassembly and not _can_lose_some_fragments(plan):
         return
     incoming: dict[tuple[str, int], list[FragmentedFlow]] = {}
@@ -73,17 +70,17 @@ def reassembly_assumptions(
 
 
 def tool_reassembly_assumptions(
-    history: History, tool: PlanTool, until_s: float, flows: Sequence[FragmentedFlow], *, is_predicted: bool
+    history: History, tool: PlanTool, until_s: float, flows: Sequence[FragmentedFlow]
 ) -> Iterator[Assumption]:
     """Yield an assumption if a tool's fragmented datagrams could meet a full memory before ``until_s``."""
     plan = history.plan
-    if not is_predicted and plan.speed == 1:
+    if not history.is_predicted and plan.speed == 1:
         return
     sizes = _largest_datagram(plan, tool)
     if len(sizes) == 1 or not _can_lose_some_fragments(plan):
         return
     default_s = REASSEMBLY_TIMEOUT_S[tool.version]
-    timeout_s = default_s if is_predicted else default_s * plan.speed
+    timeout_s = default_s if history.is_predicted else default_s * plan.speed
     if tool.program == "corosync":
         # A ring that loses fragments retransmits them in every rotation, until a step ends the loss.
         own_bytes = math.inf if any(action.at_s < until_s for action in plan.actions) else 0.0
@@ -155,17 +152,13 @@ def _fills_bridge(history: History, bridge: str, version: int, from_s: float, un
 def _shares_at(history: History, flow: FragmentedFlow, bridge: str, until_s: float) -> dict[str, float]:
     """Return the share of a flow's datagrams that may be incomplete at a bridge, for each host behind it."""
     stream, end_s = flow.stream, min(until_s, flow.stream.stop_s)
-    if stream.number == history.unused_stream_number:
-        history = history.with_datagram(with_ipv6_hosts(history.plan), stream, (), has_arrived=False)
-    network = NetworkState(history, until_s)
+    network = network_for(history, stream, until_s)
     # A bridge also reassembles the flooded datagrams that none of its hosts has requested.
     attached = (host.name for host in network.plan.hosts if network.switches[host.switch].chassis == bridge)
     times_s = [end_s, *(step.at_s for step in history.steps if stream.start_s < step.at_s < end_s)]
     shares = {}
     for name in {*flow.receivers, *(attached if stream.cast is Cast.MULTICAST else ())} - {flow.sender}:
-        case = TracedDatagram(
-            network=network, stream=stream, sender=flow.sender, receiver=name, at_s=end_s, tracer=hops_between
-        )
+        case = build_case(network, stream, flow.sender, name, end_s)
         if share := max(incomplete_share(case.at(at_s - _INSTANT_S), bridge) for at_s in times_s):
             shares[name] = share
     return shares
