@@ -8,7 +8,7 @@ import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 
 from _mcast.secrets import redact
-from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line, split_before
 from _mcast_site.model.host_settings.table import BRIDGE_OPTIONS
 from _mcast_site.model.host_settings.tools import Omission, Tool
 from ..base.line_coverage import LineStatus, worst_status
@@ -74,7 +74,8 @@ These are DNS, DHCP identifiers, the default route, proxies, offloads, default v
 
 def read(host: LinuxHost, lines: Sequence[Line]) -> None:
     """Parse all NetworkManager keyfiles in the input."""
-    files = tuple(_files(sections(host.coverage, lines, is_keyfile=True)))
+    all_sections = sections(host.coverage, lines, is_keyfile=True)
+    files = tuple(split_before(all_sections, lambda section, _: section.name == "connection"))
     for file in files:
         _remove_ignored_entries(host, file)
     read_files(host, files)
@@ -180,17 +181,6 @@ def _require_leases(host: LinuxHost, link: LinuxLink, file: Sequence[IniSection]
         is_automatic = setting(file, f"ipv{version}", "method") in {"auto", "dhcp"}
         if is_automatic and parse_boolean(setting(file, f"ipv{version}", "may-fail")) is False:
             require_lease(host, link, version, "may-fail")
-
-
-def _files(found: Iterable[IniSection]) -> Iterator[list[IniSection]]:
-    file: list[IniSection] = []
-    for section in found:
-        if section.name == "connection" and file:
-            yield file
-            file = []
-        file.append(section)
-    if file:
-        yield file
 
 
 def _name(file: Sequence[IniSection]) -> str:

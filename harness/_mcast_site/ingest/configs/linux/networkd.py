@@ -4,10 +4,10 @@ The syntax follows systemd.netdev(5) and systemd.network(5). ``[Bridge]`` config
 file and a port in a .network file. Each file starts with ``[NetDev]`` or ``[Match]``.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
-from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line, split_before
 from _mcast_site.model.devices import StaticGroupEntry
 from _mcast_site.model.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
 from _mcast_site.model.host_settings.tools import Tool
@@ -43,7 +43,7 @@ def read(host: LinuxHost, lines: Sequence[Line]) -> None:
     """Parse all systemd-networkd files in the input."""
     host.device.tooling.candidates = (Tool.NETWORKD,)
     claimed: list[str] = []
-    for file in _files(sections(host.coverage, lines)):
+    for file in split_before(sections(host.coverage, lines), _starts_file):
         netdev = next((section for section in file if section.name == "NetDev"), None)
         link = None if netdev is None else _declared(host, netdev)
         names = _matched(host, file) if netdev is None else ()
@@ -108,20 +108,12 @@ def _set_subjects(decision: Decision, names: Sequence[str]) -> None:
         decision.is_host_wide = True
 
 
-def _files(found: Iterable[IniSection]) -> Iterator[list[IniSection]]:
-    """Group the sections by systemd-networkd file and yield the sections of each file.
+def _starts_file(section: IniSection, file: Sequence[IniSection]) -> bool:
+    """Return whether a section starts a new systemd-networkd file after the sections in ``file``.
 
     A .netdev file may start with a [Match] section that selects hosts.
     """
-    file: list[IniSection] = []
-    for section in found:
-        begins = section.name == "Match" or (section.name == "NetDev" and not _selects_only_hosts(file))
-        if begins and file:
-            yield file
-            file = []
-        file.append(section)
-    if file:
-        yield file
+    return section.name == "Match" or (section.name == "NetDev" and not _selects_only_hosts(file))
 
 
 def _selects_only_hosts(file: Sequence[IniSection]) -> bool:

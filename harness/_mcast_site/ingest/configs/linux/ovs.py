@@ -5,10 +5,9 @@ quoted or unquoted.
 """
 
 import re
-from collections.abc import Iterator, Sequence
-from itertools import takewhile
+from collections.abc import Sequence
 
-from _mcast_site.ingest.outputs.base.text import Line
+from _mcast_site.ingest.outputs.base.text import Line, split_before
 from _mcast_site.model.devices import Tunnel
 from ..base.line_coverage import LineStatus
 from .bridge_settings import parse_unsigned
@@ -17,6 +16,7 @@ from .links import OVS, LinkKind, LinuxHost, LinuxLink
 from .ovs_settings import can_affect_traffic, parse_column
 
 _NAMED = re.compile(r'^\s*(?P<what>Bridge|Port|Interface) "?(?P<name>[^"\s]+)"?$')
+_RECORD = re.compile(r"^\s*_uuid *:")
 _COLUMN = re.compile(r"^\s*(?P<key>[a-z_]+) *: ?(?P<value>.*)$")
 _OPTION = re.compile(r'([\w-]+)="?([^",}]*)"?')
 _TUNNEL = {"remote_ip": "remote", "local_ip": "local"}
@@ -28,18 +28,11 @@ _UUID = re.compile(r"[0-9a-f]{8}-[0-9a-f-]{27}")
 def read(host: LinuxHost, lines: Sequence[Line]) -> None:
     """Parse the records printed by ``ovs-vsctl list`` and the tree printed by ``ovs-vsctl show``."""
     shown: list[Line] = []
-    record: list[Line] = []
-    for line in lines:
-        if re.match(r"^\s*_uuid *:", line.text):
-            _record(host, record)
-            record = [line]
-        elif record and _NAMED.match(line.text) is None:
-            record.append(line)
+    for block in split_before(lines, lambda line, _: _RECORD.match(line.text) or _NAMED.match(line.text)):
+        if _RECORD.match(block[0].text):
+            _record(host, block)
         else:
-            _record(host, record)
-            record = []
-            shown.append(line)
-    _record(host, record)
+            shown += block
     _show(host, shown)
 
 
@@ -109,9 +102,12 @@ def _show(host: LinuxHost, lines: Sequence[Line]) -> None:
     """
     bridge: LinuxLink | None = None
     port: LinuxLink | None = None
-    for line in takewhile(lambda line: _NAMED.match(line.text) is None, lines):
-        _other_line(host, line)
-    for keyword, name, line, below in _blocks(lines):
+    for line, *below in split_before(lines, lambda line, _: _NAMED.match(line.text)):
+        if (heading := _NAMED.match(line.text)) is None:
+            for other in (line, *below):
+                _other_line(host, other)
+            continue
+        keyword, name = heading["what"], heading["name"]
         if keyword == "Bridge":
             bridge, port = host.link(name, LinkKind.BRIDGE), None
             bridge.as_ovs()
@@ -130,24 +126,6 @@ def _show(host: LinuxHost, lines: Sequence[Line]) -> None:
         elif port is not None:
             _interface(host, port, name, below)
             host.decide(line, LineStatus.USED, name)
-
-
-def _blocks(lines: Sequence[Line]) -> Iterator[tuple[str, str, Line, list[Line]]]:
-    """Yield each Bridge, Port and Interface entry of ``ovs-vsctl show``, with the lines that belong to the
-    entry.
-    """
-    head: tuple[str, str, Line] | None = None
-    below: list[Line] = []
-    for line in lines:
-        match = _NAMED.match(line.text)
-        if match is None:
-            below.append(line)
-            continue
-        if head is not None:
-            yield *head, below
-        head, below = (match["what"], match["name"], line), []
-    if head is not None:
-        yield *head, below
 
 
 def _columns(host: LinuxHost, link: LinuxLink, lines: Sequence[Line], *, is_bridge: bool) -> None:

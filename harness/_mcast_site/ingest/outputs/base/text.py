@@ -1,6 +1,7 @@
 """Splitting of pasted text into lines, and detection of prompts and headings."""
 
 import re
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import lru_cache
 
@@ -73,6 +74,20 @@ def numbered_lines(text: str) -> tuple[Line, ...]:
     ``displayed_lines``).
     """
     return tuple(Line(number=number, text=row) for number, row in enumerate(displayed_lines(text), start=1))
+
+
+def split_before[Item](
+    items: Iterable[Item], starts_group: Callable[[Item, list[Item]], object]
+) -> Iterator[list[Item]]:
+    """Split items into consecutive groups. ``starts_group`` receives an item and the group before it."""
+    group: list[Item] = []
+    for item in items:
+        if group and starts_group(item, group):
+            yield group
+            group = []
+        group.append(item)
+    if group:
+        yield group
 
 
 def parse_prompt(text: str) -> Prompt | None:

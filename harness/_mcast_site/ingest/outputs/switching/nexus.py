@@ -8,7 +8,7 @@ import re
 
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen, RouterPorts, Snooping
 from ..base.output_format import ParseContext, define_format, parse_float
-from ..base.text import Line
+from ..base.text import Line, split_before
 
 _NX_VLAN = re.compile(r"^IGMP Snooping information for vlan (?P<vlan>\d{1,4})\s*$", re.IGNORECASE)
 _NX_ON = re.compile(r"^\s*IGMP snooping (?P<on>enabled|disabled)\s*$", re.IGNORECASE)
@@ -32,22 +32,15 @@ _NX_KNOWN = re.compile(
 
 def _nexus(context: ParseContext) -> None:
     """Split NX-OS ``show ip igmp snooping`` output into per-VLAN sections and parse each section."""
-    blocks: list[list[Line]] = []
     for line in context.block.lines:
-        if _NX_VLAN.match(line.text):
-            blocks.append([])
-        if blocks:
-            blocks[-1].append(line)
         if _NX_KNOWN.match(line.text):
             context.at(line)
-    for lines in blocks:
-        _nexus_vlan(context, lines)
+    for lines in split_before(context.block.lines, lambda line, _: _NX_VLAN.match(line.text)):
+        if title := _NX_VLAN.match(lines[0].text):
+            _nexus_vlan(context, title["vlan"], lines)
 
 
-def _nexus_vlan(context: ParseContext, lines: list[Line]) -> None:
-    first = _NX_VLAN.match(lines[0].text)
-    assert first is not None
-    vlan = first["vlan"]
+def _nexus_vlan(context: ParseContext, vlan: str, lines: list[Line]) -> None:
     context.at(lines[0])
     found = {
         name: (match, line)
