@@ -7,7 +7,7 @@ VLAN definitions.
 import re
 from collections.abc import Iterable, Sequence
 
-from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.devices import Device, Port, Vlan
 from _mcast_site.model.vlan_ranges import format_ranges
 
 _NUMBERED = re.compile(r"(?P<before>(?:.{0,60}\D)?)(?P<number>\d{1,5})")
@@ -45,16 +45,11 @@ def parse_port_list(text: str) -> list[str] | None:
     return found
 
 
-def add(known: list[str], ports: Iterable[str]) -> None:
-    """Append the ports that are not yet in ``known``."""
-    have = set(known)
-    known.extend(port for port in dict.fromkeys(ports) if port not in have)
-
-
-def remove(known: list[str], ports: Iterable[str]) -> None:
-    """Remove ports from ``known``."""
-    gone = set(ports)
-    known[:] = [port for port in known if port not in gone]
+def set_members(vlan: Vlan, ports: Sequence[str], *, is_tagged: bool, is_no: bool = False) -> None:
+    """Add tagged or untagged member ports to a VLAN, or remove them if ``is_no`` is true."""
+    members = vlan.tagged if is_tagged else vlan.untagged
+    removed = set(ports if is_no else ())
+    members[:] = [port for port in dict.fromkeys((*members, *ports)) if port not in removed]
 
 
 def format_port_list(ports: Iterable[str]) -> str:

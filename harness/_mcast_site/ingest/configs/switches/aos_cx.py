@@ -8,7 +8,7 @@ querier`` is set. LAG membership and the MTU are configured on the member ports.
 
 import re
 
-from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, state, vlan_subject
+from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, state
 from _mcast_site.model.vlan_ranges import vlans
 from ..base import ports
 from ..base.line_coverage import LineCoverage
@@ -68,12 +68,9 @@ def _take_mtu_of_members(device: Device, lag: Port) -> None:
 
 
 def _vlan(device: Device, statement: Statement, coverage: LineCoverage) -> None:
-    numbers = vlans(" ".join(statement.words[1:]))
-    if numbers is None or statement.is_no:
+    if statement.is_no:
         return
-    coverage.mark_used(statement.line)
-    about(coverage, statement, *map(vlan_subject, numbers))
-    for number in numbers:
+    for number in interfaces.declare_vlans(device, statement, " ".join(statement.words[1:]), coverage):
         vlan = device.vlan(number)
         for child in statement.children:
             match child.words:

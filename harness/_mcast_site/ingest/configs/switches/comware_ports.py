@@ -295,9 +295,7 @@ def _take_routed(device: Device, found: RoutedInterface, child: Statement) -> bo
     match child.words:
         case _ if child.begins("description"):
             found.description = "" if is_no else child.rest
-        case ("shutdown",):
-            found.is_down = not is_no
-        case _ if child.begins("mtu") or child.begins("ipv6", "address"):
+        case ("shutdown",) | ("mtu", *_) | ("ipv6", "address", *_):
             return parse_routed_command(found, child)
         case ("mld", "enable"):
             found.runs_mld = not is_no

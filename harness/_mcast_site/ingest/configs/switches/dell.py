@@ -173,8 +173,7 @@ def _vlan(device: Device, number: int, statement: Statement, coverage: LineCover
                 if listed is None:
                     coverage.mark_not_understood(child.line, "expected a valid port list")
                     continue
-                change = ports.remove if child.is_no else ports.add
-                change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
+                ports.set_members(vlan, listed, is_tagged=how == "tagged", is_no=child.is_no)
             case _ if child.begins("name"):
                 vlan.name = interfaces.parse_name(child)
             case ("ip", "igmp", *rest) if _of_vlan(device, device, number, rest, is_no=child.is_no):

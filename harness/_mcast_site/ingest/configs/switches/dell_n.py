@@ -7,8 +7,7 @@ The default of the older switches is unknown. The querier must be enabled separa
 
 import re
 
-from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State, vlan_subject
-from _mcast_site.model.vlan_ranges import vlans
+from _mcast_site.model.devices import Device, Groups, Port, RoutedInterface, State
 from ..base import ports
 from ..base.line_coverage import LineCoverage
 from ..base.platform import FRAME_HEADER, Platform
@@ -54,12 +53,10 @@ def _vlan(device: Device, statement: Statement, coverage: LineCoverage) -> None:
     if statement.words == ("vlan", "database") and not statement.is_no:
         coverage.mark_used(statement.line)
         return
-    numbers = vlans(" ".join(statement.words[1:]))
-    if numbers is None or statement.is_no:
+    text = " ".join(statement.words[1:])
+    numbers = () if statement.is_no else interfaces.declare_vlans(device, statement, text, coverage)
+    if not numbers:
         coverage.mark_not_understood(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
-        return
-    coverage.mark_used(statement.line)
-    about(coverage, statement, *map(vlan_subject, numbers))
     for vlan in map(device.vlan, numbers):
         for child in statement.children:
             if child.begins("name"):

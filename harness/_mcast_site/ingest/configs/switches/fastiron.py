@@ -141,8 +141,7 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement, coverage: LineCoverag
             if listed is None:
                 coverage.mark_not_understood(child.line, "expected a valid port list")
                 return
-            change = ports.remove if child.is_no else ports.add
-            change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
+            ports.set_members(vlan, listed, is_tagged=how == "tagged", is_no=child.is_no)
         case ("router-interface", "ve", number) if not child.is_no:
             device.routed.setdefault(f"ve {number}", RoutedInterface(name=f"ve {number}")).vlan = vlan.number
         case ("management-vlan",) if not child.is_no:
@@ -267,7 +266,7 @@ def _of_port(device: Device, port: Port, child: Statement, coverage: LineCoverag
             if numbers is None or child.is_no:
                 return
             for member_vlan in map(device.vlan, numbers):
-                ports.add(member_vlan.tagged if how == "tagged-vlan" else member_vlan.untagged, [port.name])
+                ports.set_members(member_vlan, [port.name], is_tagged=how == "tagged-vlan")
         case _ if child.begins("mtu"):
             coverage.assess(child.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
             return

@@ -223,10 +223,8 @@ def parse_port_command(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("description" | "port-name" | "name", *text):
             port.description = parse_name(child) if text and not child.is_no else ""
-        case ("shutdown",):
-            port.is_down = not child.is_no
-        case ("disable" | "enable" as how,):
-            port.is_down = (how == "disable") != child.is_no
+        case ("shutdown" | "disable" | "enable" as how,):
+            port.is_down = (how == "enable") == child.is_no
         case ("mtu", *size):
             return parse_mtu(port, size, is_no=child.is_no)
         case _ if child.begins("switchport"):

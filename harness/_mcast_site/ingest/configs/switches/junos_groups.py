@@ -61,9 +61,8 @@ class _Inheritance:
                 self.inherit(child, (*path, child.word), below)
 
     def _applied(self, node: JunosNode, path: tuple[str, ...]) -> _Sources:
-        applied = node.at("apply-groups")
         found: list[tuple[str, JunosNode]] = []
-        for reference in applied.below if applied is not None else ():
+        for reference in node.below_at("apply-groups"):
             group = self.groups.at(reference.word)
             if group is None:
                 self.doubts.extend(

@@ -42,11 +42,13 @@ def _in_order(node: JunosNode) -> list[str]:
     return [part.zfill(_SORT_WIDTH) if part.isdigit() else part for part in _NUMBER.split(node.word)]
 
 
+def _switching_families(unit: JunosNode) -> list[JunosNode]:
+    return [family for name in _SWITCHING if (family := unit.at("family", name))]
+
+
 def _interface(device: Device, node: JunosNode, names: VlanIndex, *, is_whole: bool) -> None:
     below = node.below_at("unit")
-    switching = [
-        family_node for unit in below for family in _SWITCHING if (family_node := unit.at("family", family))
-    ]
+    switching = any(map(_switching_families, below))
     is_lag = bool(_LAG.match(node.word))
     if is_lag or not _LAYER3_INTERFACE.match(node.word):
         port = Port(name=node.word)
@@ -69,9 +71,7 @@ def _interface(device: Device, node: JunosNode, names: VlanIndex, *, is_whole: b
             node.take("vlan-tagging")  # The routed units specify the tags.
         node.is_used = True
     for unit in below:
-        if not any(unit.at("family", family) for family in _SWITCHING) and "bridge" not in unit.value(
-            "encapsulation"
-        ):
+        if not _switching_families(unit) and "bridge" not in unit.value("encapsulation"):
             _routed(device, node, unit, names)
 
 
@@ -91,13 +91,11 @@ def _port(device: Device, port: Port, node: JunosNode, names: VlanIndex) -> bool
                 device.lag(lag).members.append(port.name)
     is_switched = False
     for unit in node.below_at("unit"):
-        for family in _SWITCHING:
-            found = unit.at("family", family)
-            if found is not None:
-                is_switched = found.is_used = True
-                port.description = port.description or unit.value("description")
-                port.is_down |= unit.take("disable")
-                _switched(device, port, found, names)
+        for family in _switching_families(unit):
+            is_switched = family.is_used = True
+            port.description = port.description or unit.value("description")
+            port.is_down |= unit.take("disable")
+            _switched(device, port, family, names)
     return is_switched or bool(port.lag)
 
 
@@ -176,9 +174,7 @@ def _filters(root: JunosNode, names: VlanIndex) -> None:
     Scenarios cannot model these filters.
     """
     units = (unit for interface in root.below_at("interfaces") for unit in interface.below_at("unit"))
-    places = [
-        (node, family) for unit in units for family in _SWITCHING if (node := unit.at("family", family))
-    ]
+    places = [(family, family.word) for unit in units for family in _switching_families(unit)]
     places += [(vlan, _SWITCHING[0]) for vlan in root.below_at("vlans")]
     for place, family in places:
         filters = place.at("filter") or place.at("forwarding-options", "filter")

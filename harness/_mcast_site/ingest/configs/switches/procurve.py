@@ -107,8 +107,7 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement) -> bool:
         case ("jumbo",):
             vlan.mtu = None if child.is_no else _JUMBO
         case ("tagged" | "untagged" as how, *which) if (listed := _listed("".join(which))) is not None:
-            change = ports.remove if child.is_no else ports.add
-            change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
+            ports.set_members(vlan, listed, is_tagged=how == "tagged", is_no=child.is_no)
         case ("ip", "igmp", *rest):
             return _snooping(device, vlan.number, tuple(rest), is_no=child.is_no)
         case ("ipv6", "mld", *rest):
@@ -209,8 +208,7 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
             port.settings["multicast_limit"] = " ".join(limit)
         case ("tagged" | "untagged" as how, "vlan", *which) if (numbers := vlans("".join(which))) is not None:
             for vlan in map(device.vlan, numbers):
-                change = ports.remove if child.is_no else ports.add
-                change(vlan.tagged if how == "tagged" else vlan.untagged, [port.name])
+                ports.set_members(vlan, [port.name], is_tagged=how == "tagged", is_no=child.is_no)
         case _:
             return interfaces.parse_port_command(device, port, child)
     return True

@@ -64,18 +64,14 @@ class JunosNode:
 
     def clear_old_value(self, word: str, coverage: LineCoverage) -> None:
         """Remove the existing value of a single-valued keyword before the new value ``word`` is added."""
-        if self.children and word not in self.children and self._has_one_value:
+        if word not in self.children and self.has_value:
             for other in [child.word for child in self.children.values() if not child.children]:
                 self.drop(other, coverage)
 
     @property
-    def _has_one_value(self) -> bool:
-        return _SINGLE.fullmatch(self.word) is not None
-
-    @property
     def has_value(self) -> bool:
         """Whether the node is a single-valued keyword that already has a value."""
-        return bool(self.children) and self._has_one_value
+        return bool(self.children) and _SINGLE.fullmatch(self.word) is not None
 
     def at(self, *words: str) -> JunosNode | None:
         """Return the node at a relative path, or None if it is missing or deactivated."""
