@@ -6,7 +6,6 @@ locate a cluster.
 """
 
 import re
-from collections.abc import Iterator
 
 from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.hosts import Interface, LinkMode
@@ -29,16 +28,6 @@ _IFCONFIG_DETAIL = re.compile(r"^\s*inet (?:addr:)?(?P<address>[\d.]+) .*?(?:net
 _IFCONFIG_FLAGS = re.compile(r"(?<=\d<)[A-Z_,]+(?=>)|^[A-Z ]+(?= MTU:\d)")
 _IFCONFIG_COUNTER = re.compile(r"\b(packets|errors|dropped|overruns|frame|carrier|collisions)[ :](\d+)")
 _IFCONFIG_NAMES = {"overruns": "fifo_errors", "frame": "frame_errors", "carrier": "carrier_errors"}
-
-
-def addresses_in(text: str) -> Iterator[str]:
-    """Yield the addresses that follow ``inet`` or ``inet6`` in the text, including their prefix lengths.
-
-    IPv6 link-local addresses and loopback addresses are skipped.
-    """
-    for match in _INET.finditer(text):
-        if is_relevant_address(match["address"]):
-            yield match["address"]
 
 
 def add_address(context: ParseContext, line: Line, address: str, interface: str, tool: str = "") -> None:
@@ -71,7 +60,7 @@ def _one_line(context: ParseContext) -> None:
     for line in context.block.lines:
         if match := _ONE_LINE.match(line.text):
             context.at(line)
-            for address in addresses_in(line.text):
+            for address in _INET.findall(line.text):
                 add_address(context, line, address, match["name"], "ip")
 
 

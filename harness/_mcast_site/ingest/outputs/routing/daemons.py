@@ -7,10 +7,10 @@ pim6_mld.c).
 import re
 from typing import TypeGuard
 
-from _mcast_site.facts.snooping import Family, Members, QuerierSeen
-from ..base.output_format import ADDRESS, ParseContext, define_format, parse_float, parse_int, vlan_of
+from _mcast_site.facts.snooping import Members
+from ..base.output_format import ADDRESS, ParseContext, define_format, parse_float, vlan_of
 from ..base.records import Record, records
-from ..base.text import Line
+from .router_interfaces import add_querier
 
 
 def read_json(context: ParseContext, data: object) -> None:
@@ -31,13 +31,10 @@ def read_json(context: ParseContext, data: object) -> None:
 
 def _mctl(context: ParseContext, data: Record) -> None:
     for entry in records(data.get("multicast-queriers")):
-        _querier(
-            context,
-            entry,
-            address=_text(entry, "querier"),
-            vlan=_text(entry, "vid"),
-            interval_s=parse_float(_text(entry, "interval")),
-        )
+        if address := _text(entry, "querier"):
+            querier = (_text(entry, "interface"), address, _text(entry, "version"))
+            vlan, interval_s = _text(entry, "vid"), parse_float(_text(entry, "interval"))
+            add_querier(context, context.block.lines[0], querier, vlan=vlan, interval_s=interval_s)
     for entry in records(data.get("multicast-groups")):
         ports = entry.get("ports")
         context.facts.append(
@@ -56,54 +53,25 @@ def _frr(context: ParseContext, data: Record) -> None:
 
     For MLD, the interface objects are nested in one object per VRF.
     """
+    line = context.block.lines[0]
     for name, entry in data.items():
         if not isinstance(entry, dict):
             continue
         if address := _text(entry, "querierIp"):
-            _querier(context, {"interface": name, **entry}, address=address, own=entry.get("querier") is True)
+            querier = (_text({"interface": name, **entry}, "interface"), address, _text(entry, "version"))
+            add_querier(context, line, querier, own=entry.get("querier") is True)
         elif groups := [
             *records(entry.get("groups")),
             *(inner for inner in entry.values() if _is_group(inner)),
         ]:
             for group in groups:
-                _member(context, name, _text(group, "group"))
+                context.add(line, Members, group=_text(group, "group"), ports=(name,), vlan=vlan_of(name))
         elif any(isinstance(inner, dict) and "querierIp" in inner for inner in entry.values()):
             _frr(context, entry)
 
 
 def _is_group(value: object) -> TypeGuard[Record]:
     return isinstance(value, dict) and "group" in value
-
-
-def _member(context: ParseContext, name: str, group: str) -> None:
-    at = context.at(context.block.lines[0])
-    vlan = vlan_of(name)
-    context.add(at, Members, group=group, ports=(name,), vlan=vlan)
-
-
-def _querier(
-    context: ParseContext,
-    record: Record,
-    *,
-    address: str,
-    own: bool = False,
-    vlan: str = "",
-    interval_s: float | None = None,
-    line: Line | None = None,
-) -> None:
-    name = _text(record, "interface")
-    if address:
-        context.add(
-            line or context.block.lines[0],
-            QuerierSeen,
-            family=Family.MLD if ":" in address else Family.IGMP,
-            address=address,
-            vlan=vlan or vlan_of(name),
-            port=name,
-            own=own,
-            version=parse_int(_text(record, "version")),
-            interval_s=interval_s,
-        )
 
 
 _OVERVIEW = r"^Multicast Overview$|^Interface +VID +Querier +State\b"
@@ -117,15 +85,9 @@ def _overview(context: ParseContext) -> None:
     """Parse ``mctl show igmp``: settings, followed by a row for each interface that has a querier."""
     for line in context.block.lines:
         if row := _ROW.match(line.text):
-            entry = row.groupdict()
-            interval_s = parse_float(row["interval"])
-            _querier(
-                context,
-                entry,
-                address=row["querier"],
-                vlan=row["vid"] or "",
-                interval_s=interval_s,
-                line=line,
+            querier = (row["interface"], row["querier"], row["version"])
+            add_querier(
+                context, line, querier, vlan=row["vid"] or "", interval_s=parse_float(row["interval"])
             )
         elif re.match(rf"{_OVERVIEW}|^[A-Z][\w ()]+: ", line.text):
             context.at(line)

@@ -127,7 +127,15 @@ def _querier_on(context: ParseContext, interface: _Interface, family: Family) ->
     )
 
 
-def add_querier(context: ParseContext, line: Line, told: tuple[str, str, str], *, own: bool) -> None:
+def add_querier(
+    context: ParseContext,
+    line: Line,
+    told: tuple[str, str, str],
+    *,
+    own: bool = False,
+    vlan: str = "",
+    interval_s: float | None = None,
+) -> None:
     """Record the querier of a router interface. ``told`` is (interface name, querier address, version)."""
     name, address, version = told
     context.add(
@@ -135,10 +143,11 @@ def add_querier(context: ParseContext, line: Line, told: tuple[str, str, str], *
         QuerierSeen,
         family=Family.MLD if ":" in address else Family.IGMP,
         address=address,
-        vlan=vlan_of(name),
+        vlan=vlan or vlan_of(name),
         port=name,
         own=own,
         version=parse_int(version),
+        interval_s=interval_s,
     )
 
 
