@@ -102,7 +102,8 @@ def _devices(member: Member) -> Iterator[GuestDevice]:
     for number, line in enumerate(_current_lines(member), 1):
         if match := _DEVICE.match(line):
             kind, index, text = match.groups()
-            options_by_index.setdefault(index, {}).update(_parse_options(text))
+            pairs = (option.partition("=")[::2] for option in text.split(","))
+            options_by_index.setdefault(index, {}).update(pairs)
             if kind == "net":
                 line_numbers[index] = number
     for index, number in line_numbers.items():
@@ -120,11 +121,3 @@ def _devices(member: Member) -> Iterator[GuestDevice]:
             name=f"net{index}",
             options=options,
         )
-
-
-def _parse_options(text: str) -> dict[str, str]:
-    options = {}
-    for option in text.split(","):
-        key, _, value = option.partition("=")
-        options[key] = value
-    return options

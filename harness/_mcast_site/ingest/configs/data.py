@@ -3,6 +3,7 @@
 from dataclasses import asdict, fields
 
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, Ring
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import (
     Bridge,
     Device,
@@ -181,9 +182,7 @@ def _tree(tree: TreeScopeSettings) -> _DATA:
 
 
 def _vlan_trees(device: Device) -> _DATA:
-    groups: dict[TreeScopeSettings, list[int]] = {}
-    for vlan, tree in device.vlan_trees.items():
-        groups.setdefault(tree, []).append(vlan)
+    groups = group_by(device.vlan_trees, lambda vlan: device.vlan_trees[vlan])
     return {"vlans": {format_ranges(vlans): _tree(tree) for tree, vlans in groups.items()}} if groups else {}
 
 

@@ -250,10 +250,8 @@ def mlag_peers(cabling: Cabling) -> dict[str, str]:
 
     If several pairs use the same MLAG domain, the port description of the peer link identifies the peer.
     """
-    domains: dict[str, list[str]] = {}
-    for switch, device in cabling.devices.items():
-        if device.mlag_domain:
-            domains.setdefault(device.mlag_domain, []).append(switch)
+    members = (switch for switch, device in cabling.devices.items() if device.mlag_domain)
+    domains = group_by(members, lambda switch: cabling.devices[switch].mlag_domain)
     peers: dict[str, str] = {}
     for switches in domains.values():
         for switch in switches:

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 
+from _mcast_site.model.algorithms import reachable
 from .status import LineOutcome, TicketLineStatus
 
 
@@ -149,8 +150,5 @@ class Editor(ABC):
     def _remove(self, block: list[Entry], entries: Iterable[Entry]) -> None:
         removed = set(entries)
         block[:] = [entry for entry in block if entry not in removed]
-        pending = list(removed)
-        while pending:
-            entry = pending.pop()
+        for entry in reachable(removed, lambda parent: parent.children):
             entry.causes = self._causes
-            pending += entry.children

@@ -12,6 +12,7 @@ from functools import partial
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.port_settings import PortProblem, PortRestriction
 from _mcast_site.facts.ports import ActiveLag
+from _mcast_site.model.algorithms import group_by
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 
@@ -37,9 +38,7 @@ class _Lag:
 def _add_facts(context: ParseContext, lag: _Lag) -> None:
     """Record the working members of a LAG and its problem, if any. A LAG without members is unused."""
     at = context.at(lag.line)
-    by_state: dict[str, list[str]] = {}
-    for member, state in lag.members.items():
-        by_state.setdefault(state, []).append(member)
+    by_state = group_by(lag.members, lambda member: lag.members[member])
     is_up = _BUNDLED in by_state and not lag.is_down
     if is_up:
         bundled = by_state.pop(_BUNDLED)
