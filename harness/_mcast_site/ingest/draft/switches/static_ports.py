@@ -50,8 +50,7 @@ def per_port_settings(
     device: Device, groups: Groups, vlan: int | None, there: Neighbours
 ) -> dict[str, ScenarioValue]:
     """Return the per-port IGMP or MLD settings for the switch ports whose connected device is known."""
-    of_vlan = groups.snooping.vlans.get(vlan) if vlan is not None else None
-    settings = {**groups.snooping.settings, **(of_vlan.settings if of_vlan is not None else {})}
+    settings = groups.snooping.in_vlan(vlan).settings
     found: dict[str, ScenarioValue] = {}
     for name, key in _LISTS.items():
         text = str(settings.get(name, ""))

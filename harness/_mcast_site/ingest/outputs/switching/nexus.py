@@ -11,18 +11,20 @@ from ..base.output_format import ParseContext, define_format, parse_float
 from ..base.text import Line, split_before
 
 _NX_VLAN = re.compile(r"^IGMP Snooping information for vlan (?P<vlan>\d{1,4})\s*$", re.IGNORECASE)
-_NX_ON = re.compile(r"^\s*IGMP snooping (?P<on>enabled|disabled)\s*$", re.IGNORECASE)
-_NX_FLOOD = re.compile(r"^\s*Optimi[sz]ed Multicast Flood \(OMF\) (?P<on>enabled|disabled)", re.IGNORECASE)
-_NX_QUERIER = re.compile(
-    r"^\s*IGMP querier (?:(?P<none>none)|present, address: (?P<address>[\w.:]+)"
-    r"(?:, version: (?P<version>[123]))?(?:, (?:i/f|interface:?) (?P<port>\S+))?)",
-    re.IGNORECASE,
-)
-_NX_INTERVAL = re.compile(r"^\s*Querier interval: (?P<seconds>\d{1,6}) secs")
-_NX_PORTS = re.compile(r"^\s*Number of router-ports: (?P<count>\d{1,6})")
-_NX_OWN = re.compile(
-    r"^\s*Switch-querier (?P<on>enabled|disabled)(?P<runs>.*currently running)?", re.IGNORECASE
-)
+_NX_FORMS = {
+    "on": re.compile(r"^\s*IGMP snooping (?P<on>enabled|disabled)\s*$", re.IGNORECASE),
+    "flood": re.compile(r"^\s*Optimi[sz]ed Multicast Flood \(OMF\) (?P<on>enabled|disabled)", re.IGNORECASE),
+    "querier": re.compile(
+        r"^\s*IGMP querier (?:(?P<none>none)|present, address: (?P<address>[\w.:]+)"
+        r"(?:, version: (?P<version>[123]))?(?:, (?:i/f|interface:?) (?P<port>\S+))?)",
+        re.IGNORECASE,
+    ),
+    "interval": re.compile(r"^\s*Querier interval: (?P<seconds>\d{1,6}) secs"),
+    "ports": re.compile(r"^\s*Number of router-ports: (?P<count>\d{1,6})"),
+    "own": re.compile(
+        r"^\s*Switch-querier (?P<on>enabled|disabled)(?P<runs>.*currently running)?", re.IGNORECASE
+    ),
+}
 _NX_KNOWN = re.compile(
     r"^(?:Global IGMP Snooping Information:|\s*(?:IGMP\S*|Link Local|VPC|Lookup mode|Router port|Number of"
     r"|VLAN|Active ports|Report Flooding|Interfaces for|Use Group|Querier|Switch-querier|Optimi[sz]ed)\b.*"
@@ -83,15 +85,6 @@ def _nexus_vlan(context: ParseContext, vlan: str, lines: list[Line]) -> None:
         at = context.at(found["ports"][1])
         context.add(at, RouterPorts, ports=(), family=Family.IGMP, vlan=vlan)
 
-
-_NX_FORMS = {
-    "on": _NX_ON,
-    "flood": _NX_FLOOD,
-    "querier": _NX_QUERIER,
-    "interval": _NX_INTERVAL,
-    "ports": _NX_PORTS,
-    "own": _NX_OWN,
-}
 
 FORMATS = (
     define_format(
