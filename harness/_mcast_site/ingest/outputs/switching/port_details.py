@@ -117,7 +117,9 @@ def _add_facts(context: ParseContext, section: _Section) -> None:
         description=section.description,
     )
     if section.counts:
-        context.add(at, PortCounters, port=section.port, **section.counts)
+        context.facts.append(
+            PortCounters(where=context.block.host, at=at, port=section.port, **section.counts)
+        )
 
 
 FORMATS = (

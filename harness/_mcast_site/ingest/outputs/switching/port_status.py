@@ -154,7 +154,9 @@ def _counters(context: ParseContext) -> None:
         context.at(line)
     for port, (line, counts) in ports.items():
         if port != "Totals":
-            context.add(line, PortCounters, port=port, **counts)
+            context.facts.append(
+                PortCounters(where=context.block.host, at=context.at(line), port=port, **counts)
+            )
 
 
 _SHOW_INTERFACES = r"(?:do )?sh(?:ow?)? int\w* "
