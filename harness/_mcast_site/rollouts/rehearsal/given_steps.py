@@ -10,7 +10,7 @@ from _mcast_site.ingest.bundles import open_inputs
 from _mcast_site.ingest.outputs.base.terminal_cleanup import with_ascii_spaces
 from ..procedures.ordering import proxmox
 from ..procedures.ordering.procedures import RolloutProcedure
-from ..procedures.ordering.steps import RolloutStep, StepTransition, perform
+from ..procedures.ordering.steps import RolloutStep, StepTransition, final_state, perform, perform_all
 from ..procedures.ordering.syntax import InvalidStepError, StepParser, distribute, source_folders, split_step
 
 MAX_STEPS = 500
@@ -102,9 +102,8 @@ def given_procedure(parser: StepParser, lines: Sequence[StepLine]) -> RolloutPro
             steps = parser.parse(line.words, state)
         except InvalidStepError as error:
             raise line.error(error) from None
-        for step in steps:
-            transitions.append(perform(state, step))
-            state = transitions[-1].after
+        transitions += perform_all(state, steps)
+        state = final_state(parser.old, transitions)
     return RolloutProcedure(title="your steps", transitions=tuple(transitions))
 
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import chain
 
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast_site.ingest.site_network.hosts import WHOLE_HOST, RecordedFault
@@ -324,10 +325,7 @@ def _changes(old: Options, new: Options, defaults: Options) -> dict[str, str]:
 
 
 def _words(options: Options) -> list[str]:
-    words: list[str] = []
-    for keyword, value in options.items():
-        words += (keyword, value)
-    return words
+    return list(chain.from_iterable(options.items()))
 
 
 def _group_command(action: str, name: str, link: ReplicaLink, group: str, vlan: int | None) -> LinuxCommand:

@@ -405,11 +405,9 @@ class Observer:
 
     def _remarks(self, slot: Slot) -> tuple[str, ...]:
         """Return corosync's own messages about a rejected reload, or else the predicted remarks."""
-        messages = []
-        for record in self._history.clusters.rejected_reloads:
-            is_during_step = slot.at_s <= record.at_s < slot.end_s
-            if is_during_step and record.message not in messages:
-                messages.append(record.message)
+        records = self._history.clusters.rejected_reloads
+        during_step = (record.message for record in records if slot.at_s <= record.at_s < slot.end_s)
+        messages = list(dict.fromkeys(during_step))
         if not messages:
             return slot.transition.remarks
         return tuple(f"corosync reports: {message}" for message in messages[:_MAX_REPORTED_MESSAGES])
@@ -535,11 +533,7 @@ def _configured_links(links: Iterable[DownLink], state: SiteState) -> frozenset[
 
 def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -> float:
     """Return the length of the longest period of any of some nodes, or 0."""
-    longest_s = 0.0
-    for node in nodes:
-        for from_s, until_s in periods[node]:
-            longest_s = max(longest_s, until_s - from_s)
-    return longest_s
+    return max((until_s - from_s for node in nodes for from_s, until_s in periods[node]), default=0.0)
 
 
 def _prediction_stands(predicted: StepResult) -> bool:

@@ -7,7 +7,7 @@ from _mcast_site.changes.needs.cablings.doubts import CablingDoubt, Evaluation, 
 from _mcast_site.changes.needs.cablings.search import Alternative
 from _mcast_site.changes.needs.state import SiteState
 from ..procedures.ordering.procedures import RolloutProcedure
-from ..procedures.ordering.steps import perform
+from ..procedures.ordering.steps import perform_all
 from ..procedures.ordering.syntax import StepParser
 from .inputs import Rollout
 from .rehearser import ProcedureTrial
@@ -43,15 +43,14 @@ def _performed_again(
     procedure: RolloutProcedure, start: SiteState, alternative: Alternative
 ) -> RolloutProcedure:
     """Perform the steps of a procedure with another cabling. They still change the same switch ports."""
-    state, transitions = start, []
+    steps = []
     for transition in procedure.transitions:
         operations = []
         for operation in transition.step.operations:
             source = None if operation.source is None else alternative.apply(operation.source)
             operations.append(replace(operation, source=source))
-        transitions.append(perform(state, replace(transition.step, operations=tuple(operations))))
-        state = transitions[-1].after
-    return replace(procedure, transitions=tuple(transitions))
+        steps.append(replace(transition.step, operations=tuple(operations)))
+    return replace(procedure, transitions=tuple(perform_all(start, steps)))
 
 
 def _evaluation(trial: ProcedureTrial) -> Evaluation:

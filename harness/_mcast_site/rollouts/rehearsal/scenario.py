@@ -18,7 +18,7 @@ from _mcast_site.changes.needs.predicted_health import early_nodes, forms_ring, 
 from _mcast_site.changes.needs.state import SiteState, link_addresses, parse_address
 from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
 from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall, removal_commands
-from _mcast_site.ingest.site_network.wiring import Card
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.cluster_scenario import HEAVY_LOAD
 from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key
 from _mcast_site.replica.lab_corosync import with_image
@@ -300,9 +300,7 @@ class RehearsalScenario:
     ) -> tuple[list[LinkName], list[LinkName]]:
         """Return the links that a step takes down, and the links that come up shortly after the step."""
         # A direct cable between two hosts has two cards, and is down if either of them is.
-        cards_by_link: dict[LinkName, list[Card]] = {}
-        for card in self._network.cards:
-            cards_by_link.setdefault(self._network.link(card), []).append(card)
+        cards_by_link = group_by(self._network.cards, self._network.link)
         going_down, coming_up = [], []
         for link, cards in cards_by_link.items():
             was_off = any(card.host in before.off for card in cards)

@@ -14,6 +14,7 @@ from ..procedures.ordering.steps import (
     StepTransition,
     final_state,
     perform,
+    perform_all,
 )
 from ..procedures.ordering.transients import TransientPhase, list_phases, negotiation_s
 from .multicast_timers import MulticastTimers
@@ -186,11 +187,9 @@ def _final_restarts(start: SiteState, transitions: Sequence[StepTransition]) -> 
     is_large = len(state.running) > SMALL_CLUSTER
     if is_large and not _has_any_firewall(state):
         nodes = nodes[:1]  # No connection is tracked, so one restart shows whether the files work.
-    for node in nodes:
-        restart = Operation(action=StepAction.RESTART, device=node)
-        transition = perform(state, RolloutStep(text=f"restart corosync on {node}", operations=(restart,)))
-        state = transition.after
-        yield transition
+    restarts = (Operation(action=StepAction.RESTART, device=node) for node in nodes)
+    steps = (RolloutStep(text=f"restart corosync on {each.device}", operations=(each,)) for each in restarts)
+    return perform_all(state, steps)
 
 
 def _has_any_firewall(state: SiteState) -> bool:

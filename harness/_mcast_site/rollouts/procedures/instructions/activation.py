@@ -309,13 +309,8 @@ def _adjustments(change: NetworkChange, started: Collection[str]) -> Iterator[st
 def _starts(change: NetworkChange, started: Collection[str]) -> Iterator[str]:
     """Yield the commands that bring up some interfaces with ifupdown or the network scripts."""
     # A bond comes first, because some versions start it again together with each member.
-    linux_bonds, others = [], []
-    for interface in change.new.values():
-        if interface.kind == "bond" and not interface.is_ovs:
-            linux_bonds.append(interface)
-        else:
-            others.append(interface)
-    for interface in (*linux_bonds, *others):
+    linux_bonds_first = sorted(change.new.values(), key=lambda each: each.kind != "bond" or each.is_ovs)
+    for interface in linux_bonds_first:
         if interface.name not in started:
             continue
         if interface.is_declared:

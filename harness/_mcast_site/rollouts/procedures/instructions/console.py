@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from _mcast.text import join_names
 from _mcast_site.changes.needs.access import nodes_without_ssh
@@ -37,12 +38,8 @@ def _with_unreachable_note(block: CommandBlock, unreachable: Collection[str]) ->
 
 def _nodes_losing_ssh(states: Sequence[SiteState], already_unreachable: Collection[str]) -> list[str]:
     """Return the further nodes that SSH does not reach in any one of some states."""
-    lost: list[str] = []
-    for state in states:
-        for node in nodes_without_ssh(state):
-            if node not in already_unreachable and node not in lost:
-                lost.append(node)
-    return lost
+    unreachable = dict.fromkeys(chain.from_iterable(map(nodes_without_ssh, states)))
+    return [node for node in unreachable if node not in already_unreachable]
 
 
 def _reconnection_notes(before: SiteState, after: SiteState, lost: Sequence[str]) -> Iterator[str]:

@@ -7,7 +7,7 @@ from itertools import groupby
 
 from _mcast_site.changes.needs.state import SiteState
 from ..ordering.assessments import assessment_of
-from ..ordering.steps import Operation, StepAction, StepTransition, perform, state_within
+from ..ordering.steps import Operation, StepAction, StepTransition, perform_all, state_within
 from .cluster.checks import health_blocks, health_checks
 from .cluster.firewall_service import with_firewall_stopped
 from .cluster.guests import uplink_notes
@@ -123,18 +123,10 @@ def _recovery_wait(transition: StepTransition) -> list[CommandBlock]:
 
 def _split_by_writer(transition: StepTransition) -> Iterator[tuple[_Writer, StepTransition]]:
     """Yield each run of operations that has the same writer, as a step of its own."""
-    runs = []
-    for write, run in groupby(transition.step.operations, _writer):
-        runs.append((write, tuple(run)))
-    if len(runs) == 1:
-        write, _ = runs[0]
-        yield write, transition
-        return
-    state = transition.before
-    for write, operations in runs:
-        part = perform(state, replace(transition.step, operations=operations))
-        yield write, part
-        state = part.after
+    runs = [tuple(run) for _, run in groupby(transition.step.operations, _writer)]
+    steps = (replace(transition.step, operations=run) for run in runs)
+    for part in [transition] if len(runs) == 1 else perform_all(transition.before, steps):
+        yield _writer(part.step.operations[0]), part
 
 
 def _writer(operation: Operation) -> _Writer:

@@ -12,7 +12,7 @@ from .assessments import assessment_of
 from .config_versions import is_newer
 from .safety import predict_harm
 from .search import Goal, OrderSearch, shared_firewall_step
-from .steps import Operation, RolloutStep, StepAction, StepTransition, final_state, perform
+from .steps import Operation, RolloutStep, StepAction, StepTransition, final_state, perform, perform_all
 from .syntax import StepParser, raised_version
 
 
@@ -38,8 +38,7 @@ class _StepRecorder:
 
     def add(self, *words: str) -> None:
         """Parse the words of a step, and perform it."""
-        for step in self._parser.parse(words, self.state):
-            self.add_step(step)
+        self.transitions += perform_all(self.state, self._parser.parse(words, self.state))
 
     def add_step(self, step: RolloutStep) -> None:
         """Perform a step."""

@@ -6,6 +6,7 @@ paths last. Of several hosts that have the same changes on the same switches, it
 
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from typing import NamedTuple
 
 from _mcast.config.cluster import ClusterConfig
@@ -131,13 +132,9 @@ class OrderSearch:
 
     def pending(self, state: SiteState) -> list[str]:
         """Return the text of a step for each difference between a state and the goal."""
-        texts = []
-        for unit in self._units(state, is_complete=True):
-            for step in unit:
-                text = step.text if isinstance(step, RolloutStep) else " ".join(step)
-                if text not in texts:
-                    texts.append(text)
-        return texts
+        steps = chain.from_iterable(self._units(state, is_complete=True))
+        texts = (step.text if isinstance(step, RolloutStep) else " ".join(step) for step in steps)
+        return list(dict.fromkeys(texts))
 
     def _extend(self, order: _PartialOrder) -> list[StepTransition] | None:
         """Search depth first for safe steps that complete an order. Return None if there are none."""

@@ -1,6 +1,6 @@
 """The steps of a rollout, and the state that each step leads to."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 from itertools import groupby
@@ -135,6 +135,14 @@ def _with_history(transition: StepTransition) -> StepTransition:
     return replace(transition, interim=interim, after=after)
 
 
+def perform_all(state: SiteState, steps: Iterable[RolloutStep]) -> Iterator[StepTransition]:
+    """Perform each step in the state that the previous step has left."""
+    for step in steps:
+        transition = perform(state, step)
+        state = transition.after
+        yield transition
+
+
 def final_state(start: SiteState, transitions: Sequence[StepTransition]) -> SiteState:
     """Return the state after the last of some steps, or ``start`` if there are none."""
     return transitions[-1].after if transitions else start
@@ -155,13 +163,8 @@ def perform_in_turn(transition: StepTransition) -> list[StepTransition]:
     # While the firewalls are stopped for a step, its parts have no separate effect.
     if len(groups) <= 1 or transition.unfiltered:
         return [transition]
-    parts = []
-    state = transition.before
-    for operations in groups:
-        part = perform(state, replace(transition.step, operations=operations))
-        parts.append(replace(part, undo_version=transition.undo_version))
-        state = part.after
-    return parts
+    parts = perform_all(transition.before, (replace(transition.step, operations=group) for group in groups))
+    return [replace(part, undo_version=transition.undo_version) for part in parts]
 
 
 def _group_operations(operations: Sequence[Operation], nodes: Sequence[str]) -> list[tuple[Operation, ...]]:

@@ -16,6 +16,7 @@ from _mcast_site.changes.needs.catalogue import Need
 from _mcast_site.changes.needs.delivery import Health
 from _mcast_site.changes.needs.membership import ClusterMembership, derive_membership
 from _mcast_site.changes.needs.state import SiteState, cluster_nodes, link_addresses
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of, is_link_need
 from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from .. import shell
@@ -89,11 +90,7 @@ def health_blocks(
 def nodes_by_votes_condition(state: SiteState, worst: ClusterMembership) -> dict[str, list[str]]:
     """Group the running nodes by the quorum and the votes that they must report."""
     best = _membership_without_faults(_after_restarts(state))
-    nodes_by_condition: dict[str, list[str]] = {}
-    for node in worst.votes.counts:
-        condition = _votes_condition(node, state.running[node], worst, best)
-        nodes_by_condition.setdefault(condition, []).append(node)
-    return nodes_by_condition
+    return group_by(worst.votes.counts, lambda node: _votes_condition(node, state.running[node], worst, best))
 
 
 def _worst_membership(

@@ -105,10 +105,7 @@ def _keeps_majority(state: SiteState, nodes: Sequence[str]) -> bool:
         return False
     config = state.running[nodes[0]]
     total_votes, expected_votes = votes_by_node[nodes[0]]
-    leaving_votes = 0
-    for name, entry in cluster_nodes(config).items():
-        if name in nodes:
-            leaving_votes += entry.votes
+    leaving_votes = sum(entry.votes for name, entry in cluster_nodes(config).items() if name in nodes)
     quorum = 1 if config.two_node else expected_votes // 2 + 1
     return total_votes - leaving_votes >= quorum
 

@@ -10,7 +10,7 @@ from _mcast_site.rollouts.procedures.ordering import proxmox
 from _mcast_site.rollouts.procedures.ordering.steps import (
     StepAction,
     StepTransition,
-    perform,
+    perform_all,
     perform_in_turn,
     with_undo_versions,
 )
@@ -137,17 +137,14 @@ def _join_blocks(part: StepTransition) -> list[CommandBlock]:
     blocks = []
     # The nodes get power before any of them starts, so the first state already includes that operation.
     state = replace(part.before, off=part.after.off)
-    for operation in part.step.operations:
-        if operation.action is StepAction.POWER_ON:
-            continue
-        step_for_node = replace(part.step, operations=(operation,))
-        transition = perform(state, step_for_node)
-        if proxmox.must_join(state, operation.device):
-            blocks += shared_file.join_blocks(transition, operation.device)
+    starts = [operation for operation in part.step.operations if operation.action is not StepAction.POWER_ON]
+    for transition in perform_all(state, (replace(part.step, operations=(start,)) for start in starts)):
+        node = transition.step.operations[0].device
+        if proxmox.must_join(transition.before, node):
+            blocks += shared_file.join_blocks(transition, node)
         else:
-            blocks += services.start_blocks(transition.after, [operation.device], state)
+            blocks += services.start_blocks(transition.after, [node], transition.before)
         blocks += health_blocks(transition.after)
-        state = transition.after
     return blocks
 
 
