@@ -143,12 +143,8 @@ def _most_common_config(
     ranks = {name: rank for rank, name in enumerate(affected)}
     least_affected_first = sorted(hosts, key=lambda host: ranks.get(host.name, -1), reverse=True)
     host_configs = _read_configs(least_affected_first)
-    if not host_configs:
-        return None
     configs = [config for _, config in host_configs]
-    most_common = max(configs, key=configs.count)
-    first_index = configs.index(most_common)
-    return host_configs[first_index]
+    return max(host_configs, key=lambda host_config: configs.count(host_config[1]), default=None)
 
 
 def _find_cluster_hosts(config: ClusterConfig, hosts: Sequence[HostState], model: HostState) -> _ClusterHosts:
@@ -192,10 +188,7 @@ def _resolve_links(node: ClusterNode, hosts: Sequence[HostState]) -> dict[int, A
 
 def _choose_daemon_hosts(names: Sequence[str], affected: Sequence[str]) -> tuple[str, ...]:
     """Choose the most affected hosts and the least affected one, which probably works, up to the limit."""
-    most_affected_first = []
-    for name in (*affected, *names):
-        if name in names and name not in most_affected_first:
-            most_affected_first.append(name)
+    most_affected_first = [name for name in dict.fromkeys((*affected, *names)) if name in names]
     chosen = set(most_affected_first[: _MAX_DAEMONS - 1])
     chosen.add(most_affected_first[-1])
     return tuple(name for name in names if name in chosen)
@@ -351,10 +344,7 @@ def _unicast_paths(
 
 def link_numbers(addresses: Mapping[str, Mapping[int, Address]]) -> list[int]:
     """Return the links on which any host has an address, in ascending order."""
-    links: set[int] = set()
-    for link_addresses in addresses.values():
-        links.update(link_addresses.keys())
-    return sorted(links)
+    return sorted(set().union(*addresses.values()))
 
 
 def addresses_on_link(addresses: Mapping[str, Mapping[int, Address]], link: int) -> dict[str, Address]:

@@ -11,6 +11,7 @@ from _mcast.engine.netns.replica.vrrp_states import KeepalivedCheck
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.wire.membership import Address
 from ..facts.traffic import VrrpInUse
+from ..model.algorithms import group_by
 from ..model.flows import Flow
 from .application import Application
 from .kernel_state.daemon_files import KEEPALIVED
@@ -70,10 +71,7 @@ def vrrp_application(hosts: Sequence[HostState], instances: Sequence[VrrpInUse])
 
 def _shared_routers(members: Sequence[_VrrpMember]) -> dict[str, list[_VrrpMember]]:
     """Return the members of each virtual router that has several, by the router's first virtual address."""
-    by_router: dict[str, list[_VrrpMember]] = {}
-    for member in members:
-        first_address = min(member.instance.addresses)
-        by_router.setdefault(first_address, []).append(member)
+    by_router = group_by(members, lambda member: min(member.instance.addresses))
     return {router: group for router, group in by_router.items() if len(group) > 1}
 
 

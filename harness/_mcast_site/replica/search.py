@@ -1,5 +1,6 @@
 """Find a smallest set of items that has a property, with few tests of subsets."""
 
+from bisect import bisect_left
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import suppress
 
@@ -101,12 +102,6 @@ def _shortest_healing_prefix[Item](
     items: Sequence[Item], needed: Sequence[Item], heals: Callable[[Sequence[Item]], bool]
 ) -> int:
     """Find by binary search how many of the first items must be added to the ``needed`` ones to heal."""
-    failing_length = 0
-    healing_length = len(items)
-    while healing_length - failing_length > 1:
-        middle = (failing_length + healing_length) // 2
-        if heals([*items[:middle], *needed]):
-            healing_length = middle
-        else:
-            failing_length = middle
-    return healing_length
+    lengths = range(len(items) - 1, 0, -1)  # All items together are known to heal.
+    unneeded = bisect_left(lengths, True, key=lambda length: not heals([*items[:length], *needed]))
+    return len(items) - unneeded

@@ -130,13 +130,8 @@ def _edited_entries(table: str, places: Sequence[Place]) -> list[str]:
     """Name each port, VLAN or ACL that a change edits once. Return an empty list for other settings."""
     if table not in _TABLES:
         return []
-    names = []
-    for place in places:
-        if len(place) > _ENTRY_INDEX:
-            name = f"{_TABLES[table]}{place[_ENTRY_INDEX]}"
-            if name not in names:
-                names.append(name)
-    return names
+    entries = (place[_ENTRY_INDEX] for place in places if len(place) > _ENTRY_INDEX)
+    return list(dict.fromkeys(f"{_TABLES[table]}{entry}" for entry in entries))
 
 
 def _describe(path: Sequence[str], value: object, subjects: Sequence[str]) -> str:

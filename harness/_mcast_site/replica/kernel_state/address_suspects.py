@@ -1,7 +1,6 @@
 """Finds the suspects among the addresses and routes of a host."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface, ip_network
@@ -11,7 +10,7 @@ from typing import NamedTuple
 
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.engine.netns.workloads.paths import Path
-from _mcast.net.addresses import contains_network
+from _mcast.net.addresses import contains_network, parse_network
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import LinkAddress, ListedLink
 from .link_suspects import missing_interface
@@ -319,11 +318,8 @@ def add_rule_alternatives(comparison: PeerComparison, draft: SuspectDraft) -> No
 
 def _selected_destinations(rule_argv: Sequence[str]) -> _Network:
     """Return the prefix after "to" in a routing rule, or all addresses if the rule is negated or has none."""
-    if "not" not in rule_argv:
-        options = dict(pairwise(rule_argv))
-        with suppress(ValueError):
-            return ip_network(options.get("to", ""), strict=False)
-    return ip_network("::/0" if "-6" in rule_argv else "0.0.0.0/0")
+    selected = None if "not" in rule_argv else parse_network(dict(pairwise(rule_argv)).get("to", ""))
+    return selected or ip_network("::/0" if "-6" in rule_argv else "0.0.0.0/0")
 
 
 def _is_wide(comparison: PeerComparison, network: _Network) -> bool:

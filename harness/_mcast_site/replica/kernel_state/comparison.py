@@ -9,6 +9,7 @@ from itertools import product
 
 from _mcast.config.linux_commands import LinuxCommand
 from _mcast.engine.netns.workloads.paths import Path
+from _mcast_site.model.algorithms import reachable
 from .link_listing import LinkAddress, ListedLink
 from .links import Links, lower_links, stack
 from .listings import Row, StateEntry, StateOption
@@ -62,20 +63,15 @@ class HostNetworkState:
                 links[link.name] = link
         return links
 
-    def above(self, link: ListedLink) -> list[str]:
+    def above(self, link: ListedLink) -> set[str]:
         """Return the names of an interface and of the VLANs and similar interfaces on top of it."""
-        names = [link.name]
-        for name in names:  # The list grows during the loop.
-            for upper in self.links.values():
-                # The "parent" of a veth interface is the other end of the pair.
-                is_stacked = upper.parent == name and upper.kind != "veth"
-                if is_stacked and upper.name not in names:
-                    names.append(upper.name)
-        return names
+        # The "parent" of a veth interface is the other end of the pair.
+        stacked = [upper for upper in self.links.values() if upper.kind != "veth"]
+        return reachable([link.name], lambda name: [upper.name for upper in stacked if upper.parent == name])
 
     def is_free(self, link: ListedLink) -> bool:
         """Return whether an interface has no address, no master and no interface on top of it."""
-        return not link.routable and not link.master and self.above(link) == [link.name]
+        return not link.routable and not link.master and self.above(link) == {link.name}
 
 
 class PeerHost:
@@ -143,15 +139,10 @@ class PeerHost:
 
     def _pair_all(self, links: Iterable[ListedLink], peer_links: Iterable[ListedLink]) -> None:
         """Pair interchangeable interfaces, such as the members of a bond, by name if that is possible."""
-        candidates = []
-        for link, peer_link in product(links, peer_links):
+        same_names_first = sorted(product(links, peer_links), key=lambda pair: pair[0].name != pair[1].name)
+        for link, peer_link in same_names_first:
             if link.kind == peer_link.kind:
-                candidates.append((link, peer_link))
-        for link, peer_link in candidates:
-            if link.name == peer_link.name:
-                self._pair(link, peer_link)
-        for link, peer_link in candidates:  # This skips the interfaces that are already paired.
-            self._pair(link, peer_link)
+                self._pair(link, peer_link)  # This skips the interfaces that are already paired.
 
 
 @dataclass(slots=True, kw_only=True)

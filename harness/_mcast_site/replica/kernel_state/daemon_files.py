@@ -3,11 +3,11 @@
 import hashlib
 import io
 import re
-from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
+from statistics import mode
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.config.cluster import ClusterConfig
@@ -377,12 +377,9 @@ def _read_key(files: _DaemonFiles, member: Member, settings: cmap.Cmap, *, is_ru
 def share_unknown_keys(hosts: Sequence[HostState]) -> list[HostState]:
     """Give each host whose corosync key is unknown the most common key of the other hosts."""
     unknown = stand_in_key("")
-    known_keys: Counter[str] = Counter()
-    for host in hosts:
-        key = host.documents.get(AUTHKEY, "")
-        if key not in {"", unknown}:
-            known_keys[key] += 1
-    usual = max(known_keys, key=lambda key: known_keys[key], default=unknown)
+    keys = (host.documents.get(AUTHKEY, "") for host in hosts)
+    known_keys = [key for key in keys if key not in {"", unknown}]
+    usual = mode(known_keys) if known_keys else unknown
     completed = []
     for host in hosts:
         if host.documents.get(AUTHKEY) == unknown:

@@ -6,6 +6,7 @@ from itertools import product
 
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.net.wire import ipv6
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import STANDARD_MTU
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import ListedLink
@@ -148,11 +149,8 @@ def _copied_commands(peer: PeerHost, interfaces: set[str], ports: set[str]) -> I
 def duplicate_macs(comparison: PeerComparison) -> Iterator[SuspectDraft]:
     """Yield the MAC addresses that a peer also uses, unless only the peer shows signs of a change."""
     host = comparison.host
-    links_by_mac: dict[str, list[ListedLink]] = {}
-    for link in bottom_up(host.links):
-        if link.mac and not is_bond_member(link, host.links):
-            links_by_mac.setdefault(link.mac, []).append(link)
-    for mac, links in links_by_mac.items():
+    owners = (link for link in bottom_up(host.links) if link.mac and not is_bond_member(link, host.links))
+    for mac, links in group_by(owners, lambda link: link.mac).items():
         other_users = [peer.host for peer in comparison.peers if _uses_mac(peer.host, mac)]
         if not other_users:
             continue

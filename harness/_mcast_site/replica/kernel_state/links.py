@@ -8,7 +8,9 @@ from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.plan.resolve.reachability import breadth_first_search
 from _mcast_site.collect.boot_scripts import GUEST_INTERFACE
 from _mcast_site.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import STANDARD_MTU
+from _mcast_site.model.vlan_ranges import merge_ranges
 from .link_listing import LinkAddress, ListedLink
 from .listings import Recording, StateOption, defaults, option_words
 from .model import RestoreStep, StateClass
@@ -471,15 +473,10 @@ def default_vlans(link: ListedLink, links: Links) -> dict[int, str]:
 
 def vlan_commands(link: ListedLink, changes: Mapping[int, str | None]) -> Iterator[LinuxCommand]:
     """Yield the commands that give VLANs the specified flags, or delete them if the flags are None."""
-    ranges: list[list[int]] = []  # Each holds consecutive IDs with equal flags.
-    for vlan in sorted(changes):
-        continues_range = vlan - 1 in changes and changes[vlan - 1] == changes[vlan]
-        if continues_range:
-            ranges[-1].append(vlan)
-        else:
-            ranges.append([vlan])
-    for ids in ranges:
-        first, last = ids[0], ids[-1]
+    ranges: list[tuple[int, int]] = []  # Each holds consecutive IDs with equal flags.
+    for ids in group_by(changes, changes.get).values():
+        ranges += merge_ranges((vlan, vlan) for vlan in ids)
+    for first, last in sorted(ranges):
         flags = changes[first]
         verb = "del" if flags is None else "add"
         words = ["vid", str(first) if first == last else f"{first}-{last}"]

@@ -211,13 +211,8 @@ def _exemption(
     kinds: Iterable[_TrafficKind], chain: ChainAddress, hooks: set[str], host: str, paths: Sequence[Path]
 ) -> Exemption:
     """Return the distinct openings for some kinds of traffic that the chain's tool can express."""
-    openings: list[Opening] = []
-    for kind in kinds:
-        for opening in _openings(kind, hooks, host, paths):
-            is_expressible = bool(chain.matches(opening))
-            if is_expressible and opening not in openings:
-                openings.append(opening)
-    return Exemption(chain=chain, openings=tuple(openings))
+    openings = dict.fromkeys(opening for kind in kinds for opening in _openings(kind, hooks, host, paths))
+    return Exemption(chain=chain, openings=tuple(filter(chain.matches, openings)))
 
 
 def _openings(kind: _TrafficKind, hooks: set[str], host: str, paths: Sequence[Path]) -> Iterator[Opening]:
@@ -257,13 +252,8 @@ def _with_addresses(opening: Opening, hooks: set[str], host: str, paths: Sequenc
 
 def _insert(chain: ChainAddress, matches: Iterable[str]) -> DeviceChange:
     """Return the change that inserts an accepting rule for each match."""
-    commands = []
-    undo = []
-    for match in matches:
-        insert, delete = chain.insertion(match)
-        commands.append(insert)
-        undo.append(delete)
-    return DeviceChange(commands=tuple(commands), undo=tuple(undo))
+    commands, undo = zip(*map(chain.insertion, matches), strict=True)
+    return DeviceChange(commands=commands, undo=undo)
 
 
 def _describe_insertion(

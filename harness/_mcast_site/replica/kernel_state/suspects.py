@@ -69,15 +69,11 @@ def find_suspects(comparison: PeerComparison) -> list[Suspect]:
 def _parts_first(drafts: Sequence[SuspectDraft]) -> list[SuspectDraft]:
     """Move the parts of each suspect before it, so that the search prefers the narrower resets."""
     by_row = {draft.row: draft for draft in drafts}
-    ordered = []
-    listed_ids = set()  # A draft is mutable, so a set can hold only its identity.
+    ordered: dict[int, SuspectDraft] = {}  # A draft is mutable, so only its identity can be a key.
     for draft in drafts:
         parts = [by_row[row] for row in draft.parts if row in by_row]
-        for item in (*parts, draft):
-            if id(item) not in listed_ids:
-                listed_ids.add(id(item))
-                ordered.append(item)
-    return ordered
+        ordered |= {id(item): item for item in (*parts, draft)}
+    return list(ordered.values())
 
 
 def _instruction(host: HostNetworkState, draft: SuspectDraft) -> str:

@@ -2,12 +2,14 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from itertools import product
 
 from _mcast.config.linux_commands import command
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.protocols.firewall.conditions import Field, simple_conditions
 from _mcast.net.protocols.firewall.rules import RuleAction
 from _mcast_site.facts.names import join_names
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.firewall import RuleLine
 from _mcast_site.model.lab_rules import OWNER_MARK
 from _mcast_site.model.openings import SAFE_NAME, ChainAddress, Opening, firewalld_commands, zone_move
@@ -46,12 +48,10 @@ def open_zone(
         if not is_port_or_protocol:
             return None
     precedes_denials = rule.chain.endswith(("_deny", "_pre"))
-    commands = []
-    for zone in sorted(zones):
-        for opening in exemption.openings:
-            addition = _permanent_command(opening, zone, precedes_denials=precedes_denials)
-            if addition not in commands:  # Several openings can need the same command.
-                commands.append(addition)
+    commands = dict.fromkeys(  # Several openings can need the same command.
+        _permanent_command(opening, zone, precedes_denials=precedes_denials)
+        for zone, opening in product(sorted(zones), exemption.openings)
+    )
     return LastingChange(
         text=f"allow the traffic in the firewalld zone {join_names(sorted(zones))}",
         lines=(*commands, _RELOAD),
@@ -208,9 +208,7 @@ def _zone(node: RecordedNode, path: Path) -> str:
 
 def _zone_rules(node: RecordedNode, model: RecordedNode, zone: str) -> list[str]:
     """Return the input rules of a zone on ``model`` as one chain, or nothing if they cannot be copied."""
-    model_chains: dict[str, list[RuleLine]] = {}
-    for rule in _rules(model):
-        model_chains.setdefault(rule.chain, []).append(rule)
+    model_chains = group_by(_rules(model), lambda rule: rule.chain)
     node_chains = {rule.chain for rule in _rules(node)}
     zone_chain = f"filter_IN_{zone}"
     copied: list[RuleLine] = []
