@@ -6,7 +6,10 @@ The tracker is used both while a probe runs and when its output is parsed. Memor
 
 from __future__ import annotations
 
+from bisect import bisect
 from itertools import pairwise
+
+from ..model.vlan_ranges import merge_ranges
 
 MAX_RUNS = 1000
 """The maximum number of ranges of consecutive sequence numbers that are stored.
@@ -71,21 +74,7 @@ class SequenceTracker:
 
     def _fill(self, sequence: int) -> None:
         """Insert a sequence number that arrived out of order."""
-        for index in range(len(self._runs) - 1, -1, -1):
-            first, last = self._runs[index]
-            if first <= sequence <= last:
-                return
-            if sequence > last:
-                self._runs.insert(index + 1, (sequence, sequence))
-                self._join(index)
-                return
-        self._runs.insert(0, (sequence, sequence))
-        self._join(0)
-
-    def _join(self, index: int) -> None:
-        """Merge neighbouring ranges of sequence numbers, starting at ``index``, if there is no gap between
-        them.
-        """
-        for at in (index + 1, index):
-            if at + 1 < len(self._runs) and self._runs[at][1] + 1 == self._runs[at + 1][0]:
-                self._runs[at] = (self._runs[at][0], self._runs.pop(at + 1)[1])
+        run = (sequence, sequence)
+        index = bisect(self._runs, run)
+        neighbours = slice(max(index - 1, 0), index + 1)
+        self._runs[neighbours] = merge_ranges([*self._runs[neighbours], run])

@@ -11,6 +11,7 @@ from _mcast.search.failures.model import Failure, FailureKind
 from _mcast.terminal import replace_unprintable
 from _mcast_site.facts.text import format_duration
 from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.hypotheses import CableFaults, Hypothesis, HypothesisKind
 from _mcast_site.search.audit.returns import recovery_steps
 from ..presentation.content import IncidentFactor
@@ -119,13 +120,11 @@ class Explanations:
 
     def of_triggers(self, triggers: Sequence[Trigger]) -> Iterator[Script]:
         """Yield the scripts for the triggers of each kind, and then for all triggers together."""
-        groups: dict[TriggerKind, list[Trigger]] = {}
         testable = list(filter(self._is_testable, triggers))
         # A coincidence must not stand in for a likely trigger that the network lacks.
         if triggers and triggers[0].fit > Fit.WEAK and all(trigger.fit is Fit.WEAK for trigger in testable):
             return
-        for trigger in testable:
-            groups.setdefault(trigger.kind, []).append(trigger)
+        groups = group_by(testable, lambda trigger: trigger.kind)
         for group in groups.values():
             yield from self._scripts(group)
         if len(groups) > 1:
@@ -296,9 +295,7 @@ class Explanations:
         for node in self._suspects():
             if wires := network.link_wires(node, self._lost_links(node)):
                 yield f"the link of {node}", wires
-        trunks: dict[tuple[str, ...], list[Wire]] = {}
-        for wire in network.trunks():
-            trunks.setdefault(tuple(sorted(wire.devices)), []).append(wire)
+        trunks = group_by(network.trunks(), lambda wire: tuple(sorted(wire.devices)))
         for switches, wires in trunks.items():
             yield f"the link between {listed(switches)}", wires
 
@@ -327,9 +324,7 @@ class Explanations:
         suspects = self._suspects()
         for node in suspects:
             yield from self._hypotheses((node,), node, network.link_wires(node, self._lost_links(node)))
-        trunks: dict[tuple[str, ...], list[Wire]] = {}
-        for wire in network.trunks():
-            trunks.setdefault(wire.devices, []).append(wire)
+        trunks = group_by(network.trunks(), lambda wire: wire.devices)
         for switches, parallel_wires in trunks.items():
             yield from self._hypotheses(switches, listed(switches), parallel_wires)
         if not suspects:

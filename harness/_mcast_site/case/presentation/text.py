@@ -24,6 +24,7 @@ from _mcast.reporting.text.colour import Painter
 from _mcast.terminal import MAX_PROSE_WIDTH, wrap
 from _mcast.text import join_names
 from _mcast.verdict.exemptions import Claim, Context, can_hide_failure
+from _mcast_site.model.algorithms import group_by
 from .content import CaseCause, CaseEvent, CaseEvidence, CaseFix, CaseReport, FixAction, LineKind, Quote
 
 MAX_LINES = 45
@@ -430,9 +431,7 @@ class _Text:
         limit = _MAX_ASSUMPTIONS
         if report.exit_code is ExitCode.UNVERIFIED:
             # The verdict rests on these lines, so only copies of the same line are folded into one.
-            copies: dict[tuple[str, str], list[Assumption]] = {}
-            for entry in entries.values():
-                copies.setdefault((entry.text or entry.location, entry.reason), []).append(entry)
+            copies = group_by(entries.values(), lambda entry: (entry.text or entry.location, entry.reason))
             groups = list(copies.values())
             limit = _MAX_UNEXPLAINED if _Detail.MORE_ASSUMPTIONS in self._details else limit
         else:

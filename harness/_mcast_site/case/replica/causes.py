@@ -10,6 +10,7 @@ from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.facts.experiments import ResetSetting
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.observation import Place
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.investigation import Investigation
 from _mcast_site.replica.kernel_state.model import DeviceChange, Suspect
 from ..attribution import changed_sites
@@ -59,14 +60,12 @@ def _group_by_source(
     suspects: Sequence[Suspect], repairs: dict[Suspect, DeviceChange]
 ) -> dict[Suspect | str, list[Suspect]]:
     """Group the settings by the path of the shared file that creates them. Any other is its own key."""
-    groups: dict[Suspect | str, list[Suspect]] = {}
-    for suspect in suspects:
+
+    def source(suspect: Suspect) -> Suspect | str:
         lasting = repairs.get(suspect, suspect.reset).lasting
-        if lasting is not None and lasting.is_shared:
-            groups.setdefault(lasting.path, []).append(suspect)
-        else:
-            groups.setdefault(suspect, []).append(suspect)
-    return groups
+        return lasting.path if lasting is not None and lasting.is_shared else suspect
+
+    return group_by(suspects, source)
 
 
 def _settings(suspects: Sequence[Suspect]) -> Iterator[ResetSetting]:

@@ -45,9 +45,7 @@ def evaluate_rules(
         investigation = investigate(site, question, on_progress)
     except HarnessError:  # the rules remain listed as not evaluated
         return reading, None
-    hosts_with_rules: set[str] = set()
-    for hosts in hosts_by_entry:
-        hosts_with_rules |= hosts
+    hosts_with_rules = set().union(*hosts_by_entry)
     status, doubt = _evaluate_replica(investigation, hosts_with_rules)
     is_finished = not (investigation.is_interrupted or investigation.is_out_of_time)
     report = ReplicaReport(

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from _mcast_site.ingest.bundles import Member
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.changes import FilePatch, HostCommands, ManualEdit, SiteEdit
 from _mcast_site.model.patches import find_hunks
 from _mcast_site.replica.kernel_state.daemon_files import COROSYNC, HOSTS, find_source, read_daemon_files
@@ -38,9 +39,7 @@ def host_edits(
 
 def usual_host_names(hosts: Sequence[str], members: Sequence[Member]) -> list[FilePatch]:
     """Return the patches with which some hosts resolve the ring addresses like their peers. No lab runs."""
-    files: dict[str, list[Member]] = {}
-    for member in members:
-        files.setdefault(member.host, []).append(member)
+    files = group_by(members, lambda member: member.host)
     states = {host: read_daemon_files(host, own) for host, own in files.items() if host}
     # The documents of a host lack its corosync.conf if the address of a name in it is not recorded.
     configurations = [state.documents[COROSYNC] for state in states.values() if COROSYNC in state.documents]

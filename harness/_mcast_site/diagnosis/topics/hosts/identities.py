@@ -12,6 +12,7 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts.hosts import ConfiguredInterface, Interface, Neighbour
 from _mcast_site.facts.identities import AdapterNamed, LearnedAddress, SwitchMacEntry
 from _mcast_site.facts.observation import Fact
+from _mcast_site.model.algorithms import reachable
 from _mcast_site.model.hosts import is_for_guests
 from .host_state import HostFacts, host_states
 
@@ -139,15 +140,13 @@ def _location(name: str) -> str:
 def _addresses_only_through(host: HostFacts, adapter: str) -> set[str]:
     """Return the configured addresses that have no other adapter, and so use the MAC address of this one."""
     configured = host.all(ConfiguredInterface)
-    names = [adapter]
-    addresses: set[str] = set()
-    for name in names:  # The list grows during the loop.
-        for fact in configured:
-            if fact.name == name:
-                addresses.update(str(ip_interface(address).ip) for address in fact.addresses)
-            elif fact.name not in names and (fact.parent == name or fact.members == (name,)):
-                names.append(fact.name)
-    return addresses
+
+    def stacked_on(name: str) -> list[str]:
+        return [fact.name for fact in configured if fact.parent == name or fact.members == (name,)]
+
+    names = reachable([adapter], stacked_on)
+    addresses = (address for fact in configured if fact.name in names for address in fact.addresses)
+    return {str(ip_interface(address).ip) for address in addresses}
 
 
 # --- MAC addresses ------------------------------------------------------------------------------------------

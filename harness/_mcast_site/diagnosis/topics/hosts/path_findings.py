@@ -166,14 +166,9 @@ def find_blocked_bridges(case: FactIndex) -> Iterator[Graded]:
             problem = (
                 f"has the address {path.prefix} but is a port of {master.name}, which receives its frames"
             )
-            move = (
-                shell("ip address del {} dev {}", path.prefix, top.name),
-                shell("ip address add {} dev {}", path.prefix, master.name),
-            )
-            undo = (
-                shell("ip address del {} dev {}", path.prefix, master.name),
-                shell("ip address add {} dev {}", path.prefix, top.name),
-            )
+            old, new = (shell("{} dev {}", path.prefix, interface.name) for interface in (top, master))
+            move = (f"ip address del {old}", f"ip address add {new}")
+            undo = (f"ip address del {new}", f"ip address add {old}")
             yield weight, _blocked(path, top, problem, move, undo)
         for crossing in _crossings(path):
             yield from _crossing_faults(path, crossing, weight)

@@ -505,13 +505,8 @@ def find_size_dependent_loss(case: FactIndex) -> RuleFinding | None:
 def find_unresponsive_peers(case: FactIndex) -> RuleFinding | None:
     """Find peers that did not respond at all."""
     silent = case.unresponsive_peers
-    peers = join_names(silence.peer for silence in silent)
     unresponsive = [result for result in _no_unicast(case) if result not in _unicast_with_multicast(case)]
-    if not silent:
-        return make_finding(
-            f"{join_names(result.peer for result in unresponsive)} did not respond, even by unicast",
-            unresponsive,
-        )
+    peers = join_names(fact.peer for fact in silent or unresponsive)
     refused = ": connection refused" if any(silence.refused for silence in silent) else ""
     return make_finding(f"{peers} did not respond, even by unicast{refused}", (*silent, *unresponsive))
 
