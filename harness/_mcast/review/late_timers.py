@@ -4,19 +4,19 @@ The kernel rounds a timer up to a granularity that grows with its interval (kern
 cover the default intervals of a bridge at 100 and 250 Hz.
 """
 
-from collections.abc import Iterator, Mapping
+import math
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from _mcast.net.protocols.snooping_config import SnoopingConfig
 from _mcast.plan.snooping_settings import change_linux_bridges
 from _mcast.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
-from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.model import Action, Plan
 from _mcast.plan.types.native_tree import PortTimer
 from _mcast.scenario.profiles import DataPlane
 
 _LATE_QUERY = 1 + 1 / 24
 _LATE_TIMEOUT = 1 + 1 / 16
-_FORWARDING_ACTIONS = frozenset({ActionKind.RESTORE, ActionKind.LINK_UP, ActionKind.TOPOLOGY_CHANGE})
 
 
 def with_late_timers(plan: Plan) -> Iterator[tuple[str, Plan]]:
@@ -39,21 +39,23 @@ def with_late_forwarding(plan: Plan) -> Iterator[tuple[str, Plan]]:
             late_s[block.until_s] = block.since_s + (block.until_s - block.since_s) * _LATE_TIMEOUT
     if not late_s:
         return
-    actions = sorted((_delay_action(action, late_s) for action in plan.actions), key=lambda item: item.at_s)
     bridges = tuple(
         replace(bridge, port_timers=tuple(_delay_end(timer, late_s) for timer in bridge.port_timers))
         for bridge in plan.stp_bridges
     )
-    late = replace(plan, actions=tuple(actions), stp_bridges=bridges)
+    late = replace(plan, actions=_delay_actions(plan.actions, late_s), stp_bridges=bridges)
     yield "if the forward delay of a Linux bridge expires late", late
 
 
-def _delay_action(action: Action, late_s: Mapping[float, float]) -> Action:
-    if action.block is not None:
-        action = replace(action, block=_delay_end(action.block, late_s))
-    if action.kind in _FORWARDING_ACTIONS and action.text.startswith(SPANNING_TREE_PREFIX):
-        return replace(action, at_s=late_s.get(action.at_s, action.at_s))
-    return action
+def _delay_actions(actions: Sequence[Action], late_s: Mapping[float, float]) -> tuple[Action, ...]:
+    """Delay the actions of the spanning tree. None overtakes another, because that could close a loop."""
+    delayed = []
+    at_s = math.inf
+    for action in reversed(actions):
+        is_by_tree = action.text.startswith(SPANNING_TREE_PREFIX)
+        at_s = min(at_s, late_s.get(action.at_s, action.at_s) if is_by_tree else action.at_s)
+        delayed.append(replace(action, at_s=at_s, block=action.block and _delay_end(action.block, late_s)))
+    return tuple(reversed(delayed))
 
 
 def _delay_end[Period: (PortBlock, PortTimer)](period: Period, late_s: Mapping[float, float]) -> Period:

@@ -11,6 +11,7 @@ from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.build import build_variants
 from _mcast.review.assess import assess
+from _mcast.review.late_timers import with_late_forwarding
 from support.tables import row
 
 SCENARIO = """
@@ -187,3 +188,15 @@ def test_pass_that_needs_a_punctual_forward_delay_is_withheld(topology, timeline
         network = network.replace("querier: off", "snooping: off")
     expect = f"{{deliver: feed, from: {from_s}s, result: all}}"
     assert causes_of_counterexamples(network, IPV4, timeline, expect) == causes
+
+
+def test_late_forwarding_keeps_the_order_of_the_actions():
+    """The third link forwards at 70 s, and must be blocked again at 70.5 s, or the ring becomes a loop."""
+    timeline = "{at: 20s, link_down: [br1, br2]}, {at: 70.5s, link_up: [br1, br2]}"
+    prediction, _ = predicted(tree("br1", RING), IPV4, timeline, "{deliver: feed, from: 250s, result: all}")
+    plan = prediction.outcome.plan
+    ((_, late),) = with_late_forwarding(plan)
+    times_s = [action.at_s for action in late.actions]
+    assert [action.text for action in late.actions] == [action.text for action in plan.actions]
+    assert times_s == sorted(times_s)
+    assert times_s[-1] == pytest.approx(100.5 + 30 / 16)
