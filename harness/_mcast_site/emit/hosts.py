@@ -64,15 +64,14 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands
         if names is None:
             alike.append((steps, names := []))
         names.extend(device_names(name, nodes.count))
-    for section in ("switches", "bridges"):
-        for name, switch in getattr(after.network, section).items():
-            old = getattr(before.network, section)[name]
-            steps = (
-                *_of_bond(old.bond, switch.bond),
-                *_of_firewall(old.forward_firewall, switch.forward_firewall),
-            )
-            if steps:
-                alike.append((steps, list(device_names(name, switch.count))))
+    for section, name, switch in after.network.switch_entries():
+        old = getattr(before.network, section)[name]
+        steps = (
+            *_of_bond(old.bond, switch.bond),
+            *_of_firewall(old.forward_firewall, switch.forward_firewall),
+        )
+        if steps:
+            alike.append((steps, list(device_names(name, switch.count))))
     for steps, names in alike:
         if steps:
             yield _part(tuple(names), data.HOST, steps)

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Network
+from itertools import chain
 
 from _mcast.plan.topology.numbering import device_names
 from _mcast.scenario.profiles import Profile, load
@@ -22,7 +23,6 @@ from .real_names import bridge_name, with_port_names
 from .settings import ScenarioSetting, Settings, Value, settings_of
 from .steps import Steps, describe_setting, steps_between
 
-_SECTIONS = ("switches", "bridges")
 _PREPARATIONS = frozenset({ChangeKind.VLAN_SNOOPING_ON, ChangeKind.SNOOPING_OFF})
 """The kinds of configuration step that must be applied before changes to other devices.
 
@@ -79,8 +79,7 @@ def commands_from_defaults(
     """
     return tuple(
         _emitted(network, name, switch, data.platform(platform) if platform else None)
-        for section in _SECTIONS
-        for name, switch in getattr(network, section).items()
+        for _, name, switch in network.switch_entries()
         if not only or only == name or only in device_names(name, switch.count)
     )
 
@@ -91,12 +90,8 @@ def switch_names(network: Network) -> tuple[str, ...]:
     A definition with a ``count`` contributes both its own name (sw) and the names that it expands to (sw1,
     sw2).
     """
-    found = [(name, switch) for section in _SECTIONS for name, switch in getattr(network, section).items()]
-    return tuple(
-        dict.fromkeys(
-            device for name, switch in found for device in (name, *device_names(name, switch.count))
-        )
-    )
+    names = ((name, *device_names(name, switch.count)) for _, name, switch in network.switch_entries())
+    return tuple(dict.fromkeys(chain.from_iterable(names)))
 
 
 def commands_for_changes(
@@ -109,11 +104,10 @@ def commands_for_changes(
     """
     others = data.platform(other) if other else None
     found: list[DeviceCommands] = []
-    for section in _SECTIONS:
-        for name, switch in getattr(after, section).items():
-            old, custom = getattr(before, section)[name], (profiles or {}).get(switch.profile)
-            part = _changed_switch(before, after, name, old, switch, other=others, custom=custom)
-            found += [part] if part is not None else []
+    for section, name, switch in after.switch_entries():
+        old, custom = getattr(before, section)[name], (profiles or {}).get(switch.profile)
+        part = _changed_switch(before, after, name, old, switch, other=others, custom=custom)
+        found += [part] if part is not None else []
     found = sorted(found, key=lambda part: not any(step.kind in _PREPARATIONS for step in part.steps.steps))
     for name, router in after.routers.items():
         if router != before.routers[name]:
@@ -367,9 +361,8 @@ def _ports(network: Network) -> Iterator[_Port]:
             for switch, other in (link.between, link.between[::-1]):
                 if (found := network.switches.get(switch)) is not None and found.vlans:
                     yield other, switch, str(link.vlan)
-    for section in (network.switches, network.bridges):
-        for name, switch_with_bond in section.items():
-            for end in switch_with_bond.bond.on if switch_with_bond.bond is not None else ():
-                switch, _, vlan = end.partition(":")[0].rpartition(".")
-                if vlan.isdecimal():
-                    yield name, switch, vlan
+    for _, name, switch_with_bond in network.switch_entries():
+        for end in switch_with_bond.bond.on if switch_with_bond.bond is not None else ():
+            switch, _, vlan = end.partition(":")[0].rpartition(".")
+            if vlan.isdecimal():
+                yield name, switch, vlan

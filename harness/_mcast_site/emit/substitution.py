@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network
 
+from _mcast.net.wire.ethernet import multicast_mac
 from .settings import ScenarioSetting, Value
 
 _FIELD = re.compile(r"\{(\w+)\}")
@@ -187,7 +188,4 @@ def _port(name: str) -> tuple[str, str]:
 
 def _mac(group: str) -> str:
     """Return the MAC address of an IPv4 group (RFC 1112 section 6.4). IPv6 groups are returned as is."""
-    if ":" in group:
-        return group
-    low = int(IPv4Address(group)) & 0x7FFFFF
-    return ":".join(f"{byte:02x}" for byte in (1, 0, 0x5E, low >> 16, low >> 8 & 0xFF, low & 0xFF))
+    return group if ":" in group else multicast_mac(IPv4Address(group)).hex(":")

@@ -18,7 +18,7 @@ from _mcast_site.ingest.tickets.cisco_settings import ALLOWED, EOS, IOS, NXOS
 from _mcast_site.ingest.tickets.editor import Entry
 from _mcast_site.model.vlan_ranges import format_ranges, vlans
 from .cisco_blocks import GENERATED, CiscoDraft
-from .cisco_globals import is_block, vlan_set_lines, write_configuration
+from .cisco_globals import is_block, vlan_set_commands, write_configuration
 from .cisco_interfaces import setting_of, with_ranges
 from .model import CommandDialect, Edit, EditorLine, Setting, ShownSection, UnwritableError, Version
 from .privacy import SECRET, has_secret
@@ -85,7 +85,7 @@ class CiscoDialect(CommandDialect[CiscoEditor]):
     def sections(self, editor: CiscoEditor) -> dict[ShownSection, list[Setting]]:
         """Return the settings of each block, and the global lines by their most specific keyword."""
         sections: dict[ShownSection, list[Setting]] = {}
-        texts = vlan_set_lines(editor.entries)
+        texts = vlan_set_commands((), editor.entries)
         for entry in editor.entries:
             if is_block(entry):
                 sections.setdefault(_block_section(entry.text), []).extend(self._settings(editor, entry))

@@ -40,7 +40,8 @@ def write_configuration(draft: CiscoDraft, *, globals_first: bool) -> None:
             _write_definition(draft, block)
     if not globals_first:
         write_interfaces(draft)
-    _write_vlan_sets(draft, _vlan_sets(present), _vlan_sets(wanted))
+    for text in vlan_set_commands(present, wanted):
+        draft.enter(Edit(text=text))
     _write_lines(
         draft,
         [entry for entry in additions if not _PREREQUISITE.match(entry.text)],
@@ -103,10 +104,12 @@ def _vlan_sets(entries: Sequence[Entry]) -> dict[tuple[str, str, int], str]:
     return values
 
 
-def _write_vlan_sets(
-    draft: CiscoDraft, old: dict[tuple[str, str, int], str], new: dict[tuple[str, str, int], str]
-) -> None:
-    """Name only the VLANs whose value changes, so that the spanning trees of the others are not disturbed."""
+def vlan_set_commands(present: Sequence[Entry], wanted: Sequence[Entry]) -> list[str]:
+    """Return the commands that change the settings that ``VLAN_SET`` matches, one for each value.
+
+    They name only the VLANs whose value changes, so that the spanning trees of the others are not disturbed.
+    """
+    old, new = _vlan_sets(present), _vlan_sets(wanted)
     commands: dict[tuple[str, str], list[int]] = {}
     for key in {**new, **old}:
         start, keyword, vlan = key
@@ -114,16 +117,7 @@ def _write_vlan_sets(
             commands.setdefault((f"no {start}", keyword), []).append(vlan)
         elif new[key] != old.get(key):
             commands.setdefault((start, keyword + new[key]), []).append(vlan)
-    for (start, end), numbers in commands.items():
-        draft.enter(Edit(text=f"{start}{format_ranges(numbers)}{end}"))
-
-
-def vlan_set_lines(entries: Sequence[Entry]) -> list[str]:
-    """Return the lines that ``VLAN_SET`` matches, merged into one line for each value."""
-    groups: dict[tuple[str, str], list[int]] = {}
-    for (start, keyword, vlan), value in _vlan_sets(entries).items():
-        groups.setdefault((start, keyword + value), []).append(vlan)
-    return [f"{start}{format_ranges(numbers)}{end}" for (start, end), numbers in groups.items()]
+    return [f"{start}{format_ranges(numbers)}{end}" for (start, end), numbers in commands.items()]
 
 
 def _delete_blocks(draft: CiscoDraft, headers: set[str]) -> None:

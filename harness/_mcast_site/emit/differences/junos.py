@@ -14,6 +14,7 @@ from .model import (
     ShownSection,
     UnwritableError,
     Version,
+    unknown_lines,
 )
 from .privacy import SECRET, has_secret
 
@@ -74,7 +75,7 @@ class JunosDialect(CommandDialect[JunosEditor]):
             if start[-1] == "interface-range":
                 start = statement.path[:3]
             sections.setdefault(ShownSection("section", format_path(start)), []).append((statement.text,))
-        if unknown := _unknown_lines(editor):
+        if unknown := unknown_lines(editor, Statement):
             sections[ShownSection("section", "")] = [(text,) for text in unknown]
         return sections
 
@@ -115,7 +116,7 @@ class JunosDialect(CommandDialect[JunosEditor]):
 
     def write(self, draft: ChangeDraft[JunosEditor], order: int) -> list[Edit]:  # noqa: ARG002  one order
         """Return the deletions, the additions, and the commands that reorder and deactivate statements."""
-        if _unknown_lines(draft.editor) != _unknown_lines(draft.target):
+        if unknown_lines(draft.editor, Statement) != unknown_lines(draft.target, Statement):
             raise UnwritableError("a changed line is not a complete statement")
         wanted = _statements(draft.target)
         # A deletion can leave an empty level behind, which the second pass removes.
@@ -146,11 +147,6 @@ def _statements(editor: JunosEditor) -> list[Statement]:
         if entry.path[0] != "version":
             found.append(entry)
     return found
-
-
-def _unknown_lines(editor: JunosEditor) -> list[str]:
-    texts = (entry.text for entry in editor.entries if not isinstance(entry, Statement))
-    return [text for text in texts if not text.startswith("#")]
 
 
 def _marked_path(path: _Path) -> _Path:

@@ -104,6 +104,12 @@ class Script:
         return tuple(line for stage in self.stages for line in stage.lines)
 
 
+def unknown_lines(editor: Editor, parsed: type[Entry]) -> list[str]:
+    """Return the lines of an editor that are neither comments nor entries of the type ``parsed``."""
+    texts = (entry.text for entry in editor.entries if not isinstance(entry, parsed))
+    return [text for text in texts if not text.startswith("#")]
+
+
 class CommandDialect[E: Editor](ABC):
     """The commands of a platform family. ``orders`` is the number of orders in which it can write them."""
 

@@ -25,6 +25,7 @@ from .model import (
     ShownSection,
     UnwritableError,
     Version,
+    unknown_lines,
 )
 from .privacy import SECRET, has_secret
 from .routeros_commands import CommandWriter
@@ -62,7 +63,7 @@ class RouterOsDialect(CommandDialect[RouterOsEditor]):
         for section, settings in sections.items():
             if not RULE_MENU.fullmatch(section.name):
                 settings.sort()
-        if unknown := _unknown_lines(editor):
+        if unknown := unknown_lines(editor, Item):
             sections[ShownSection("section", "")] = [(text,) for text in unknown]
         return sections
 
@@ -107,15 +108,10 @@ class RouterOsDialect(CommandDialect[RouterOsEditor]):
 
     def write(self, draft: ChangeDraft[RouterOsEditor], order: int) -> list[Edit]:
         """Return the edits, which change the VLAN table either before or after the bridge ports."""
-        if _unknown_lines(draft.editor) != _unknown_lines(draft.target):
+        if unknown_lines(draft.editor, Item) != unknown_lines(draft.target, Item):
             raise UnwritableError('a changed line is neither an "add" nor a "set" command')
         CommandWriter(draft, ports_first=order == 1).write()
         return draft.edits
-
-
-def _unknown_lines(editor: RouterOsEditor) -> list[str]:
-    texts = (entry.text for entry in editor.entries if not isinstance(entry, Item))
-    return [text for text in texts if not text.startswith("#")]
 
 
 def _take_vlans(old: Item | None, new: Item, subjects: Collection[str], bridges: Collection[str]) -> bool:

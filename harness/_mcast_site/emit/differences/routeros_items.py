@@ -14,6 +14,7 @@ from _mcast_site.ingest.tickets.routeros import (
     listed,
     vlan_ids,
 )
+from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.vlan_ranges import format_ranges
 
 BRIDGES = "interface bridge"
@@ -124,9 +125,7 @@ def identity(item: Item) -> tuple[str, ...]:
 
 def pair_items(old: Sequence[Item], new: Sequence[Item]) -> dict[Item, Item]:
     """Return the old item of each new item of a menu that has one."""
-    candidates: dict[tuple[str, ...], list[Item]] = {}
-    for item in old:
-        candidates.setdefault(identity(item), []).append(item)
+    candidates = group_by(old, identity)
     pairs = {}
     for item in new:
         if same := candidates.get(identity(item)):
