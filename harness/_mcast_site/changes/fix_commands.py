@@ -6,9 +6,8 @@ from dataclasses import dataclass, replace
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.errors import HarnessError
 from _mcast.plan.build import build
-from _mcast.plan.types.model import Plan, PlanSwitch
+from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
-from _mcast.scenario.profiles import DataPlane
 from ..emit.hosts import commands_between
 from ..emit.model import ChangeKind
 from ..emit.network import DeviceCommands
@@ -19,6 +18,7 @@ from ..emit.rollout import (
     disable_bridge_snooping,
     format_precautions,
     igmpv3_commands,
+    linux_bridges,
     short_response_commands,
 )
 from ..emit.site_change import site_change, with_tested_commands
@@ -95,7 +95,7 @@ class FixCommands:
             yield "Configuration commands for fix 1:"
             if way is not None and way.first:
                 yield from _precaution_lines(way, prepared[way.first], found[0])
-            if not _has_bridges(fix.plan):
+            if not linux_bridges(fix.plan):
                 newer = Precaution.VERSION_3 in prepared
                 yield from format_precautions(parts, self.plan, fix.plan, version_3_heals=newer)
             yield from format_commands(with_tested_commands(part, change or SiteChange()) for part in parts)
@@ -123,11 +123,10 @@ class FixCommands:
         Return None if there are no such bridges, or if the fix already handles the bridges.
         """
         kinds = {step.kind for part in parts for step in part.steps.steps}
-        if not _has_bridges(fix.plan) or kinds & {ChangeKind.VLAN_SNOOPING_ON, ChangeKind.QUERIER_OFF}:
+        if not linux_bridges(fix.plan) or kinds & {ChangeKind.VLAN_SNOOPING_ON, ChangeKind.QUERIER_OFF}:
             return None
         network = self.variant.scenario.network
-        bridges = (switch for switch in fix.plan.switches if _is_bridge(switch))
-        names = {bridge_name(network, bridge.chassis) for bridge in bridges}
+        names = {bridge_name(network, bridge.chassis) for bridge in linux_bridges(fix.plan)}
         return disable_bridge_snooping(names.pop() if len(names) == 1 else "")
 
     def _parts(self, fix: Fix) -> tuple[DeviceCommands, ...]:
@@ -165,14 +164,6 @@ def _precaution_lines(
     yield f"     with this step: {describe_loss(way)}"
     yield f"     without this step: {describe_loss(plain)}"
     yield ""
-
-
-def _has_bridges(plan: Plan) -> bool:
-    return any(map(_is_bridge, plan.switches))
-
-
-def _is_bridge(switch: PlanSwitch) -> bool:
-    return switch.platform is DataPlane.LINUX_BRIDGE and not switch.is_bond
 
 
 def _is_live(fix: Fix) -> bool:

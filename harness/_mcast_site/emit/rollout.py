@@ -30,32 +30,24 @@ _OUTAGE_WARNING = (
 )
 
 
-def _bridges(plan: Plan) -> tuple[str, ...]:
+def linux_bridges(plan: Plan) -> list[PlanSwitch]:
+    """Return the switches of a plan that are Linux bridges."""
+    return [each for each in plan.switches if each.platform is DataPlane.LINUX_BRIDGE and not each.is_bond]
+
+
+def snooping_bridges(plan: Plan) -> list[PlanSwitch]:
     """Return the Linux bridges that snoop."""
-    found = (
-        switch.chassis
-        for switch in plan.switches
-        if switch.platform is DataPlane.LINUX_BRIDGE
-        and not switch.is_bond
-        and switch.behaviour[Dialect.IGMP].snooping
-    )
-    return tuple(dict.fromkeys(found))
+    return [bridge for bridge in linux_bridges(plan) if bridge.behaviour[Dialect.IGMP].snooping]
 
 
-def _new_queriers(before: Plan | None, after: Plan) -> frozenset[str]:
-    """Return the switches with a newly enabled querier that uses a version older than IGMPv3."""
-    old = {switch.name for switch in _querier_switches(before)} if before is not None else set()
-    return frozenset(
-        switch.chassis
-        for switch in _querier_switches(after)
-        if switch.querier_ready[Dialect.IGMP].version < IGMP_V3 and switch.name not in old
-    )
+def added_queriers(before: Plan | None, after: Plan) -> list[PlanSwitch]:
+    """Return the switches with a newly enabled IGMP querier."""
+    old = {switch.name for switch in before.switches if _has_querier(switch)} if before is not None else set()
+    return [switch for switch in after.switches if _has_querier(switch) and switch.name not in old]
 
 
-def _querier_switches(plan: Plan) -> Iterator[PlanSwitch]:
-    for switch in plan.switches:
-        if not switch.is_bond and switch.behaviour[Dialect.IGMP].querier is not None:
-            yield switch
+def _has_querier(switch: PlanSwitch) -> bool:
+    return not switch.is_bond and switch.behaviour[Dialect.IGMP].querier is not None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -139,11 +131,12 @@ def format_precautions(
 
     ``version_3_heals`` is true if the fix also works with IGMPv3 queriers.
     """
-    queriers = _new_queriers(before, after)
+    added = added_queriers(before, after)
+    queriers = {switch.chassis for switch in added if switch.querier_ready[Dialect.IGMP].version < IGMP_V3}
     parts = tuple(part for part in parts if not queriers.isdisjoint(part.devices))
     if not any(part.steps.steps or part.steps.without for part in parts):
         return
-    snooping = abbreviate(_bridges(after), _MAX_NAMED)
+    snooping = abbreviate(list(dict.fromkeys(each.chassis for each in snooping_bridges(after))), _MAX_NAMED)
     yield (
         "Do this first, "
         f"because the querier uses IGMPv2 and snooping is enabled on the Linux bridges {snooping}:"

@@ -32,8 +32,8 @@ from _mcast.plan.types.model import Action, ActionKind, Plan, PlanStream
 from _mcast.plan.types.streams import Cast
 from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast.scenario.loader import LoadedVariant, revise_variant
-from _mcast.scenario.profiles import DataPlane
 from _mcast.scenario.source import Mapping, parse, put
+from _mcast_site.emit.rollout import IGMP_V3, linux_bridges
 
 SETTLING_TIME_S = 600
 """The time, in seconds, for which the simulated network runs before a change is applied.
@@ -46,7 +46,6 @@ _FIRST_REPORTS_S = 12
 _JUST_BEFORE_S = 30
 _TRAFFIC = "rollout"
 _MAX_SENDERS = 8
-_IGMP_V3 = 3
 _STREAM_STEPS = frozenset({ActionKind.JOIN, ActionKind.LEAVE})
 
 Settings = dict[str, ByProtocol[SnoopingConfig]]
@@ -242,7 +241,7 @@ def least_disruptive(found: Collection[TransitionResult]) -> TransitionResult | 
 def _in_version_3(plan: Plan, old: Settings, changed: Settings) -> Settings:
     """Make the new queriers use IGMPv3, in which every host sends its own reports."""
     del plan
-    return _new_queriers(old, changed, lambda querier: replace(querier, version=_IGMP_V3))
+    return _new_queriers(old, changed, lambda querier: replace(querier, version=IGMP_V3))
 
 
 def _with_fast_response(plan: Plan, old: Settings, changed: Settings) -> Settings:
@@ -272,12 +271,11 @@ def _new_queriers(
 def _without_snooping(plan: Plan, old: Settings, changed: Settings) -> Settings:
     """Disable snooping on all Linux bridges. Node bridges do not need it if a switch snoops."""
     adapted = dict(changed)
-    for switch in plan.switches:
-        if switch.platform is DataPlane.LINUX_BRIDGE and not switch.is_bond:
-            settings = adapted.get(switch.name, old[switch.name])
-            igmp = settings[Dialect.IGMP]
-            if igmp.snooping:
-                adapted[switch.name] = settings | {Dialect.IGMP: replace(igmp, snooping=False)}
+    for switch in linux_bridges(plan):
+        settings = adapted.get(switch.name, old[switch.name])
+        igmp = settings[Dialect.IGMP]
+        if igmp.snooping:
+            adapted[switch.name] = settings | {Dialect.IGMP: replace(igmp, snooping=False)}
     return adapted
 
 

@@ -3,10 +3,9 @@
 from collections.abc import Iterator
 
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.net.protocols.dialect import Dialect
-from _mcast.plan.types.model import Plan, PlanSwitch
+from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
-from _mcast.scenario.profiles import DataPlane
+from _mcast_site.emit.rollout import added_queriers, snooping_bridges
 
 
 def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Iterator[Assumption]:
@@ -18,13 +17,8 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
     reason = added_querier_warning(before, after)
     if not reason:
         return
-    for bridge in after.switches:
-        if (
-            bridge.platform is DataPlane.LINUX_BRIDGE
-            and bridge.vlan is None
-            and not bridge.is_bond
-            and bridge.behaviour[Dialect.IGMP].snooping
-        ):
+    for bridge in snooping_bridges(after):
+        if bridge.vlan is None:
             section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
             place = variant.where(("network", section, bridge.chassis))
             yield AssumptionCode.FIX_SIDE_EFFECT.assumption(
@@ -35,15 +29,10 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
 
 def added_querier_warning(before: Plan, after: Plan) -> str:
     """Return the warning for snooping Linux bridges, or an empty string if no VLAN gains a querier."""
-    had_querier = {switch.name for switch in before.switches if _has_querier(switch)}
-    for switch in after.switches:
-        if _has_querier(switch) and switch.name not in had_querier and switch.vlan is not None:
+    for switch in added_queriers(before, after):
+        if switch.vlan is not None:
             return (
                 f"the fix was evaluated only for VLAN {switch.vlan}; if a snooping Linux bridge also carries "
                 "other VLANs, they share one querier state, and the new querier can stop multicast in them"
             )
     return ""
-
-
-def _has_querier(switch: PlanSwitch) -> bool:
-    return not switch.is_bond and switch.behaviour[Dialect.IGMP].querier is not None
