@@ -13,7 +13,7 @@ from _mcast.plan.topology.numbering import device_names
 from _mcast.plan.types.model import PeerKind
 from _mcast.scenario.sections.bonds import Bond, BondMode, LacpRate
 from _mcast.scenario.sections.nics import Nic
-from _mcast.scenario.source import Data, node_at, to_data
+from _mcast.scenario.source import Data
 from _mcast.search.failures.components import SiteComponents
 from _mcast.search.failures.model import FailureKind
 from _mcast.search.failures.network import AuditedNetwork
@@ -28,6 +28,7 @@ from ..fix.failover_candidates import (
     updelay_change,
     written_bonds,
 )
+from ..fix.port_candidates import written_settings
 from .model import FailureImpact, FailureTrial, RemedyKind
 from .returns import blocking_ports
 
@@ -166,7 +167,7 @@ class Adviser:
     def _without_spanning_tree(self, bridge: str) -> Iterator[Edit]:
         entry = switch_entry(self._network, bridge)
         yield (*entry, "stp"), None
-        ports = self._written(entry).get("ports")
+        ports = written_settings(self._site.variant, entry).get("ports")
         for label in ports if isinstance(ports, dict) else ():
             yield (*entry, "ports", label, "portfast"), None
 
@@ -340,7 +341,7 @@ class Adviser:
                 continue
             loc = ("network", "nodes", name)
             if entry.nics is None:
-                written = self._written(loc)
+                written = written_settings(self._site.variant, loc)
                 own = {key: value for key, value in written.items() if key in Nic.model_fields}
                 yield from (((*loc, key), None) for key in own)
                 yield (*loc, "nics"), {"eth0": own}
@@ -350,7 +351,7 @@ class Adviser:
 
     def _link_keys(self, changes: dict[int, dict[str, Data]]) -> Edit:
         """Return an edit that sets keys of the cluster's links, whichever notation the scenario uses."""
-        written = self._written(self._cluster).get("links") or {}
+        written = written_settings(self._site.variant, self._cluster).get("links") or {}
         assert isinstance(written, list | dict)
         items = enumerate(written) if isinstance(written, list) else written.items()
         links: dict[str, dict[str, Data]] = {
@@ -358,12 +359,6 @@ class Adviser:
         }
         links |= {str(number): links.get(str(number), {}) | own for number, own in changes.items()}
         return (*self._cluster, "links"), dict[str, Data](links)
-
-    def _written(self, loc: _Loc) -> dict[str, Data]:
-        node = node_at(self._site.variant.tree, *loc)
-        data = node and to_data(node)
-        assert isinstance(data, dict)
-        return data
 
     def _device_names(self) -> set[str]:
         plan = self._site.plan

@@ -5,6 +5,7 @@ back to it, because it has lost its tables.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from _mcast.analysis.verdicts import phrases
 from _mcast.plan.resolve.device_names import chassis_of
@@ -97,14 +98,12 @@ def _with_return(failure: Failure, kind: FailureKind, ports: tuple[BlockingPort,
         cited = phrases.listed([str(port) for port in ports], most=3, noun="ports")
         verb = "blocks" if len(ports) == 1 else "block"
         sequel = f"{cited} then {verb} for {max(port.delay_s for port in ports):g} s"
-    return Failure(
+    return replace(
+        failure,
         name=f"{kind}{name}",
         text=f"{event}, and {sequel}",
         kinds=(kind,),
-        components=failure.components,
-        devices=failure.devices,
-        steps=failure.steps,
-        doubt=failure.doubt,
+        peer_link=(),
         recovery=recovery_steps(failure.steps),
         returns_after_s=after_s,
         blocking_ports=ports,

@@ -17,7 +17,7 @@ from _mcast.scenario.sections.network import Link, Network, Nodes
 from _mcast.scenario.sections.nics import Nic
 from _mcast.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
 from _mcast.scenario.sections.switches import Switch
-from _mcast.scenario.source import to_data
+from _mcast.scenario.source import node_at, to_data
 from _mcast_site.model.port_flags import PORT_FLAGS
 from .firewall_candidates import cluster_ports
 from .model import CandidateChange, Change, Permitted, Place, Risk, single_change
@@ -132,7 +132,7 @@ def _storm_control_changes(
         if label in (switch.storm_control or {}) and (not vlans or any(_carries(port, v) for v in vlans)):
             limited.append(label)
     if limited:
-        written = _written(variant, place)["storm_control"]
+        written = written_settings(variant, place)["storm_control"]
         others = {label: rate for label, rate in written.items() if label not in limited}
         text = f"remove the multicast storm control limit from {', '.join(limited)} on {place[-1]}"
         about = "these ports then no longer limit a multicast storm; a much higher limit also works"
@@ -262,7 +262,7 @@ def _vlan_changes(
     vlans, name = switch.vlans or {}, place[-1]
     for number in wanted if switch.ports else ():
         if number not in vlans and number != DEFAULT_VLAN:
-            is_mapping = isinstance(_written(variant, place).get("vlans"), dict)
+            is_mapping = isinstance(written_settings(variant, place).get("vlans"), dict)
             change: Change = (
                 ((*place, "vlans", str(number)), "{}")
                 if is_mapping
@@ -297,16 +297,16 @@ def _acl_changes(
     for name, entries in switch.acls.items():
         if all(entry.model_fields_set <= {"action", "source", "line"} for entry in entries):
             continue
-        written = _written(variant, place)["acls"][name]
+        written = written_settings(variant, place)["acls"][name]
         for traffic, permits, match, risk in _permits(ports):
             change = ((*place, "acls", name), json.dumps([{"action": "permit", **match}, *written]))
             text = f"permit {traffic} in the ACL {name} on {place[-1]}"
             yield CandidateChange(text=text, risk=risk, changes=(change,), permits=permits)
 
 
-def _written(variant: LoadedVariant, place: Place) -> Any:
-    """Return a switch's definition in the scenario file as plain Python data."""
-    entry: Any = to_data(variant.tree)
-    for key in place:
-        entry = entry[key]
-    return entry
+def written_settings(variant: LoadedVariant, place: Place) -> dict[str, Any]:
+    """Return a mapping in the scenario file, such as the definition of a switch, as plain Python data."""
+    node = node_at(variant.tree, *place)
+    data = node and to_data(node)
+    assert isinstance(data, dict)
+    return data
