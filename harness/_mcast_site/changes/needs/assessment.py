@@ -13,7 +13,15 @@ from _mcast.config.cluster import ClusterConfig, LinkMode, Transport
 from _mcast.config.corosync_flows import link_flows
 from _mcast.net.protocols.firewall.packet import UDP
 from _mcast.net.wire.membership import Address
-from .catalogue import QUORUM, Need, NeedKind, corosync_needs, list_needs
+from .catalogue import (
+    QUORUM,
+    Need,
+    NeedKind,
+    corosync_connections,
+    corosync_needs,
+    list_needs,
+    multicast_connections,
+)
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from .filters.routers import router_drops
 from .membership import ClusterMembership, derive_membership, incompatibility
@@ -96,10 +104,7 @@ class Assessment:
 
     def uses(self, address: Address) -> bool:
         """Return whether a connection of any need starts or ends at an address."""
-        for need in self.catalogue:
-            if any(address in (connection.source, connection.destination) for connection in need.connections):
-                return True
-        return False
+        return any(address in (connection.source, connection.destination) for connection in self.connections)
 
     def _untraceable(self, connection: Connection) -> ConnectionOutcome | None:
         """Return an unknown result if the destination comes from a file that the model does not read."""
@@ -138,19 +143,16 @@ class Assessment:
     def loss_cycle_s(self) -> float:
         """The period with which the loss of corosync's multicast comes and goes, or 0 if it does not."""
         cycle_s = 0.0
-        for need in self._corosync:
-            for connection in need.connections:
-                if connection.group is not None and self.outcome(connection).health is Health.BROKEN:
-                    cycle_s = max(cycle_s, self._multicast.loss_cycle_s(connection))
+        for connection in multicast_connections(self.state):
+            if self.outcome(connection).health is Health.BROKEN:
+                cycle_s = max(cycle_s, self._multicast.loss_cycle_s(connection))
         return cycle_s
 
     def refresh_outcomes(self) -> dict[str, ConnectionOutcome]:
         """Return whether each node with a firewall keeps its membership on the snooping switches."""
         outcomes = {}
-        for need in self._corosync:
-            for connection in need.connections:
-                if connection.group is None or not self.state.setting.simulates_snooping:
-                    continue
+        if self.state.setting.simulates_snooping:
+            for connection in multicast_connections(self.state):
                 if outcome := self._multicast.refresh_outcome(connection):
                     outcomes[connection.receiver] = outcome
         return outcomes
@@ -255,14 +257,14 @@ class Assessment:
         return [self._best_alternative(need) for need in needs]
 
     @property
+    def connections(self) -> list[Connection]:
+        """The connections of all needs in the catalogue."""
+        return [connection for need in self.catalogue for connection in need.connections]
+
+    @property
     def tracked_ports(self) -> set[tuple[str, int]]:
         """The hosts and UDP ports that a firewall closes, but that connection tracking keeps reachable."""
-        ports = set()
-        for need in self.catalogue:
-            for connection in need.connections:
-                if self.outcome(connection).needs_tracking:
-                    ports.add((connection.receiver, connection.port))
-        return ports
+        return {(each.receiver, each.port) for each in self.connections if self.outcome(each).needs_tracking}
 
     def _best_alternative(self, need: Need) -> Need:
         """Return the first way to meet a need that is not broken, or else the need itself."""
@@ -349,9 +351,7 @@ class Assessment:
         """Return whether MTUs are the only fault of the kronosnet links, whose discovery may avoid it."""
         if any(config.transport is not Transport.KNET for config in self.state.running.values()):
             return False
-        outcomes: list[ConnectionOutcome] = []
-        for need in self._corosync:
-            outcomes += map(self.outcome, need.connections)
+        outcomes = map(self.outcome, corosync_connections(self.state))
         mtus = [outcome.mtu for outcome in outcomes if outcome.health is Health.BROKEN]
         return bool(mtus) and all(mtus)
 

@@ -71,6 +71,11 @@ def corosync_connections(state: SiteState) -> Iterator[Connection]:
         yield from need.connections
 
 
+def multicast_connections(state: SiteState) -> list[Connection]:
+    """Return the connections of corosync that use a multicast group."""
+    return [connection for connection in corosync_connections(state) if connection.group is not None]
+
+
 def corosync_needs(state: SiteState) -> Iterator[Need]:
     """Yield a need for each corosync link, and one for the quorum device."""
     daemons = tuple((node, ByIdentity(state.resolved_running(node))) for node in state.running)
@@ -193,8 +198,7 @@ def _add_server(state: SiteState, need: Need, clients: Iterable[str], host: str,
         server = state.setting.unread_addresses[address].host
     if not server:
         # A node without files may have the address.
-        has_files = all(state.hosts[node].configuration for node in state.running)
-        health = Health.BROKEN if has_files else Health.UNKNOWN
+        health = Health.BROKEN if state.has_all_node_files else Health.UNKNOWN
         need.faults.append(ConnectionOutcome(health, f"no host has the address {address}"))
         return
     if server in state.off and server in state.setting.nodes:

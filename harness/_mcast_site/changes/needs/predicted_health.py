@@ -225,8 +225,7 @@ def _passes_established(state: SiteState, connection: Connection) -> bool:
         (connection.sender, Direction.OUT, hop.interface),
         (connection.receiver, Direction.IN, arrival.interface),
     ):
-        firewall = state.firewall(host)
-        if firewall and not firewall.decide(direction, replace(packet, interface=interface)).passes:
+        if not state.decide(host, direction, replace(packet, interface=interface)).passes:
             return False
     return True
 

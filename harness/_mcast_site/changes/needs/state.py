@@ -9,6 +9,7 @@ from typing import Any
 from _mcast.assumptions import Assumption
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Transport
 from _mcast.net.addresses import try_parse
+from _mcast.net.protocols.firewall.packet import Direction, Packet
 from _mcast.net.wire.membership import Address
 from _mcast_site.ingest.draft.fault_conditions import with_switch_conditions
 from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, with_flooding, with_measured_entries
@@ -16,7 +17,7 @@ from _mcast_site.ingest.draft.nodes import node_name
 from _mcast_site.ingest.ha_status import HaStatus
 from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
 from _mcast_site.ingest.node_firewalls.files import FirewallFiles
-from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall
+from _mcast_site.ingest.node_firewalls.firewall import Decision, NodeFirewall
 from _mcast_site.ingest.site_network.builder import SiteLayout
 from _mcast_site.ingest.site_network.hosts import Host
 from _mcast_site.ingest.site_network.switches import SiteSwitch
@@ -326,6 +327,11 @@ class SiteState:
             management=self.management_address(name),
             may_have_host_file=is_absent and has_peer_file,
         )
+
+    def decide(self, name: str, direction: Direction, packet: Packet) -> Decision:
+        """Return whether the firewall of a host passes a packet. A host without rules passes all."""
+        firewall = self.firewall(name) if name in self.hosts else None
+        return Decision(passes=True) if firewall is None else firewall.decide(direction, packet)
 
     def management_address(self, node: str, link: int = 0) -> Address | None:
         """Return the address of a node's name, or else that of its default route.

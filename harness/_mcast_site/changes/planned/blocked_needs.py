@@ -56,9 +56,8 @@ def dropped_packets(state: SiteState, connections: Sequence[Connection]) -> Iter
                 (sender, Direction.IN, reply_to(sent)),
             ]
         for host, direction, packet in passages:
-            firewall = state.firewall(host)
-            decision = firewall.decide(direction, packet) if firewall else None
-            if decision is not None and not decision.passes:
+            decision = state.decide(host, direction, packet)
+            if not decision.passes:
                 yield DroppedPacket(host, decision.file, decision.line, direction, packet)
 
 

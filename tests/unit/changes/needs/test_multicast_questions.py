@@ -12,6 +12,7 @@ import pytest
 from _mcast.assumptions import AssumptionCode
 from _mcast_site.changes.needs import multicast
 from _mcast_site.changes.needs.cablings import fault_conditions, snooping, stated_multicast
+from _mcast_site.changes.needs.catalogue import multicast_connections
 from _mcast_site.changes.needs.membership_filters import membership_filter
 from _mcast_site.changes.needs.multicast import MulticastDelivery, _Delivery
 from _mcast_site.model.changes import NO_CONDITIONS, UnknownNetwork
@@ -65,7 +66,7 @@ def lose(monkeypatch):
 
     def install(is_lost) -> None:
         def lost_connections(state):
-            return stated_multicast.multicast_connections(state) if is_lost(state) else []
+            return multicast_connections(state) if is_lost(state) else []
 
         for module in (stated_multicast, snooping, fault_conditions):
             monkeypatch.setattr(module, "lost_connections", lost_connections)

@@ -25,8 +25,8 @@ def absent_peer_doubts(needs: NeedsCheck) -> Iterator[EndangeredNeed]:
         for connection in need.connections:
             receiver = connection.receiver
             for packet in _possible_requests(needs.new, connection):
-                decision = _decide(needs.new, receiver, packet)
-                if not decision.passes and _decide(needs.old, receiver, packet).passes:
+                decision = needs.new.decide(receiver, Direction.IN, packet)
+                if not decision.passes and needs.old.decide(receiver, Direction.IN, packet).passes:
                     doubts.setdefault(receiver, _doubt(needs, connection, packet, decision))
     yield from doubts.values()
 
@@ -42,11 +42,6 @@ def _possible_requests(state: SiteState, connection: Connection) -> Iterator[Pac
     for source in (address + 1, address - 1, subnet[1], subnet[-2]):
         if source != address and source not in {subnet[0], subnet[-1]}:
             yield replace(first_packet(connection, source), interface=own.interface)
-
-
-def _decide(state: SiteState, host: str, packet: Packet) -> Decision:
-    firewall = state.firewall(host) if host in state.hosts else None
-    return Decision(passes=True) if firewall is None else firewall.decide(Direction.IN, packet)
 
 
 def _doubt(needs: NeedsCheck, connection: Connection, packet: Packet, decision: Decision) -> EndangeredNeed:

@@ -121,11 +121,10 @@ class DeliberateMoves:
         """Return whether a node's first firewall drops connections by default, rather than chosen ports."""
         if node not in self._newly_filtered:
             return False
-        firewall, own = self._new.firewall(node), self._new.management_address(node)
-        assert firewall is not None
+        own = self._new.management_address(node)
         assert own is not None
         packet = Packet(protocol=TCP, source=_ELSEWHERE, destination=own, source_port=CLIENT_PORT)
-        return not firewall.decide(Direction.IN, replace(packet, destination_port=_UNUSED_PORT)).passes
+        return not self._new.decide(node, Direction.IN, replace(packet, destination_port=_UNUSED_PORT)).passes
 
     # --- unverified changes ---------------------------------------------------------------------------------
 

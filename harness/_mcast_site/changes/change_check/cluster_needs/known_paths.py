@@ -59,11 +59,10 @@ def _is_on_link(assessment: Assessment) -> bool:
         return False
     if any(need.health is Health.UNKNOWN for need in assessment.needs.values()):
         return False
-    for need in assessment.catalogue:
-        for connection in need.connections:
-            hop = state.hosts[connection.sender].next_hop(connection.destination)
-            if hop is None or hop.address != connection.destination:
-                return False
+    for connection in assessment.connections:
+        hop = state.hosts[connection.sender].next_hop(connection.destination)
+        if hop is None or hop.address != connection.destination:
+            return False
     return True
 
 

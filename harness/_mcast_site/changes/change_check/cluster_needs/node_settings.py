@@ -45,21 +45,20 @@ def closed_cluster_ports(needs: NeedsCheck) -> Iterator[Unverified]:
     Connection tracking keeps kronosnet working, but not the services that usually share its exception.
     """
     closed = set(needs.after.tracked_ports - needs.before.tracked_ports)
-    for need in needs.before.catalogue:
-        for connection in need.connections:
-            node, port = connection.receiver, connection.port
-            if (node, port) not in closed or needs.before.outcome(connection).health is not Health.HEALTHY:
-                continue
-            if needs.before.outcome(replace(connection, port=_DISCARD_PORT)).health is not Health.BROKEN:
-                continue  # The port was open without an exception.
-            closed.remove((node, port))
-            reason = f"the firewall of {node} no longer opens UDP port {port} for {connection.sender}"
-            yield EndangeredNeed(
-                file=needs.source,
-                reason=f"{reason}, so services such as DLM may be closed too",
-                code=AssumptionCode.CONNECTION_TRACKING,
-                remedy="open the cluster's ports for the other nodes",
-            )
+    for connection in needs.before.connections:
+        node, port = connection.receiver, connection.port
+        if (node, port) not in closed or needs.before.outcome(connection).health is not Health.HEALTHY:
+            continue
+        if needs.before.outcome(replace(connection, port=_DISCARD_PORT)).health is not Health.BROKEN:
+            continue  # The port was open without an exception.
+        closed.remove((node, port))
+        reason = f"the firewall of {node} no longer opens UDP port {port} for {connection.sender}"
+        yield EndangeredNeed(
+            file=needs.source,
+            reason=f"{reason}, so services such as DLM may be closed too",
+            code=AssumptionCode.CONNECTION_TRACKING,
+            remedy="open the cluster's ports for the other nodes",
+        )
 
 
 def renamed_nodes(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:

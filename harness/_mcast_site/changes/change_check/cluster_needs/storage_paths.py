@@ -68,12 +68,9 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
         ends.append((owner, own.interface, reply_to(request), request))
     blocking = {name: drop.health is Health.BROKEN for name, drop in router_drops(state, connection).items()}
     for host, interface, sent, received in ends:
-        firewall = state.firewall(host)
-        if firewall is None:
-            continue
         results = {
-            firewall.decide(Direction.OUT, replace(sent, interface=interface)).passes,
-            firewall.decide(Direction.IN, replace(received, interface=interface)).passes,
+            state.decide(host, Direction.OUT, replace(sent, interface=interface)).passes,
+            state.decide(host, Direction.IN, replace(received, interface=interface)).passes,
         }
         if results != {True}:
             blocking[host] = False in results

@@ -32,8 +32,7 @@ def path_doubts(needs: NeedsCheck, site: Site) -> Iterator[EndangeredNeed]:
     """Yield one doubt for each router that may begin to drop a connection of the nodes."""
     state, paths = needs.new, UncertainPaths(needs.old, needs.new)
     connections = [*storage_connections(state, site), *service_queries(state, site)]
-    for need in needs.after.catalogue:
-        connections += need.connections
+    connections += needs.after.connections
     for host in configured_nodes(state):
         for route in host.routes:
             if route.gateway and gateway_need(route.gateway).name not in state.setting.ignored:

@@ -11,12 +11,13 @@ from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.wiring import STAND_IN
 from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 from _mcast_site.site_options import MULTICAST_WORKS
+from ..catalogue import multicast_connections
 from ..evidence import read_evidence
 from ..lost_multicast import avoids_reported_loss
 from ..start_state.start_comparison import agrees_with_evidence, observed_pattern
 from ..state import SiteState
 from ..versions import Versions
-from .stated_multicast import alternative_defaults, lost_connections, multicast_connections
+from .stated_multicast import alternative_defaults, lost_connections
 
 
 def choose_conditions(versions: Versions, site: Site, diagnosed: FaultConditions) -> FaultConditions:

@@ -6,13 +6,13 @@ from typing import NamedTuple
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.sensitivity import unknown_of
 from _mcast_site.ingest.load import Site
+from ..catalogue import multicast_connections
 from ..multicast import MulticastDelivery
 from ..start_state.start_comparison import observed_pattern
 from ..state import SiteState
 from ..unknown_queriers import describe_unknown_querier, switch_queriers
 from .stated_multicast import (
     lost_connections,
-    multicast_connections,
     multicast_members,
     new_obstacle_to_unknown_querier,
     untested_condition,

@@ -22,7 +22,7 @@ from _mcast_site.model.port_index import member_vlans
 from _mcast_site.model.vlan_ranges import format_vlans
 from _mcast_site.site_options import MULTICAST_LOST
 from ..assessment import Assessment
-from ..catalogue import corosync_connections, multicast_group
+from ..catalogue import multicast_connections, multicast_group
 from ..delivery import Connection, Health
 from ..membership_filters import membership_filter, membership_messages
 from ..multicast import MulticastDelivery
@@ -30,11 +30,6 @@ from ..state import SiteState
 from ..switching import ActivePort
 from ..unknown_queriers import entry_vlans, querier_trunks
 from ..versions import Versions
-
-
-def multicast_connections(state: SiteState) -> list[Connection]:
-    """Return the connections of corosync that use a multicast group."""
-    return [connection for connection in corosync_connections(state) if connection.group is not None]
 
 
 def multicast_members(state: SiteState) -> dict[str, OwnAddress]:
@@ -214,11 +209,10 @@ def _obstacles(
 
     The filters are the access lists of the ports, and the firewall of ``node`` if one is named.
     """
-    firewall = state.firewall(node) if node else None
     messages = membership_messages(address, multicast_group(state.config), _unknown_query_sources(address))
     obstacles = {}
     for position, (direction, packet) in enumerate(messages):
-        if firewall is not None and not firewall.decide(direction, packet).passes:
+        if node and not state.decide(node, direction, packet).passes:
             obstacles[position] = f"the firewall of {node}"
         ingress, egress = (trunks, own_ports) if direction is Direction.IN else (own_ports, trunks)
         lists = [port.acls_in for port in ingress] + [port.acls_out for port in egress]

@@ -33,8 +33,8 @@ from _mcast_site.ingest.node_firewalls.files import FirewallFiles
 from _mcast_site.ingest.node_firewalls.firewall import Decision, NodeFirewall
 from _mcast_site.ingest.node_firewalls.selection import SiteFirewalls
 from ..assessment import Assessment
-from ..catalogue import corosync_needs
-from ..delivery import CLIENT_PORT, Connection, ConnectionOutcome
+from ..catalogue import corosync_connections
+from ..delivery import CLIENT_PORT, ConnectionOutcome
 from ..packets import SMALL_PACKET
 from ..state import SiteState
 from .host_nat import with_nat
@@ -48,7 +48,7 @@ def corosync_traffic(assessment: Assessment) -> Traffic:
     """Return corosync's packets. Their addresses are left open, because those of the queriers are unknown."""
     protocols: set[int] = set()
     ports: set[int] = set()
-    for connection in _connections(assessment.state):
+    for connection in corosync_connections(assessment.state):
         protocols.update((connection.protocol, IGMP) if connection.group else (connection.protocol,))
         ports.update((connection.port, connection.source_port))
     return [to_ports(protocols, ports)]
@@ -56,9 +56,8 @@ def corosync_traffic(assessment: Assessment) -> Traffic:
 
 def needed_traffic(assessment: Assessment) -> Traffic:
     """Return the requests and the replies of all needs that have a path."""
-    connections = (connection for need in assessment.catalogue for connection in need.connections)
     traffic = []
-    for packet in {route.packet for connection in connections for route in assessment.routes(connection)}:
+    for packet in {route.packet for each in assessment.connections for route in assessment.routes(each)}:
         fields = to_ports({packet.protocol}, {packet.destination_port or 0})
         fields |= {Field.SOURCE: {int(packet.source)}, Field.DESTINATION: {int(packet.destination)}}
         traffic.append(fields | {Field.SOURCE_PORT: {packet.source_port or 0}, Field.TCP_FLAGS: _TCP_FLAGS})
@@ -73,12 +72,13 @@ def omitted_rules(site: Site, state: SiteState) -> Iterator[Assumption]:
     for files in filter(None, state.firewalls.values()):
         known.update(place for table in files.tables for place in imported_lines(table))
     outcomes = [
-        with_nat(ConnectionOutcome(), each, state.hosts, state.firewall) for each in _connections(state)
+        with_nat(ConnectionOutcome(), each, state.hosts, state.firewall)
+        for each in corosync_connections(state)
     ]
     for shared, own in SiteFirewalls(site, list(state.hosts)).alternatives():
         firewalls = {name: _omitted_part(files) for name, files in own.items()}
         tracer = Assessment(replace(state, firewalls=firewalls, shared_firewall=shared)).tracer
-        outcomes += map(tracer.evaluate_firewalls, _connections(state))
+        outcomes += map(tracer.evaluate_firewalls, corosync_connections(state))
     for outcome in outcomes:
         if outcome.place and outcome.place not in known:
             known.add(outcome.place)
@@ -90,7 +90,7 @@ def unselected_rules(site: Site, assessment: Assessment) -> Iterator[Assumption]
     state = assessment.state
     for shared, own in islice(SiteFirewalls(site, list(state.hosts)).alternatives(), 1, None):
         tracer = Assessment(replace(state, firewalls=own, shared_firewall=shared)).tracer
-        for connection in (connection for need in assessment.catalogue for connection in need.connections):
+        for connection in assessment.connections:
             place = tracer.evaluate_firewalls(connection).place
             if place and place != assessment.tracer.evaluate_firewalls(connection).place:
                 reason = "this rule may block the cluster's traffic; save the file in the folder of its node"
@@ -150,7 +150,3 @@ def _omitted_part(files: FirewallFiles | None) -> FirewallFiles | None:
 def _omission(file: str, line: int, effect: str) -> Assumption:
     reason = f"the scenario does not reproduce the effect of this rule: {effect}"
     return AssumptionCode.FIREWALL_RULE.assumption(file=file, line=line, reason=reason)
-
-
-def _connections(state: SiteState) -> list[Connection]:
-    return [connection for need in corosync_needs(state) for connection in need.connections]

@@ -134,9 +134,7 @@ class _HostChange:
         self, bans: set[tuple[str, int]], opened: Mapping[HostFlow, str]
     ) -> Iterator[ReturningFault]:
         """Yield the bans that dropped the opened traffic. The settings of fail2ban are not collected."""
-        firewall = self._old.firewall(self._name)
-        assert firewall is not None, "only an existing firewall can be opened"
-        decisions = [firewall.decide(flow.direction, flow.packet) for flow in opened]
+        decisions = [self._old.decide(self._name, flow.direction, flow.packet) for flow in opened]
         for file, line in sorted(bans.intersection((each.file, each.line) for each in decisions)):
             reason = "fail2ban may restore this ban; add the nodes to ignoreip in jail.local, and unban them"
             yield ReturningFault(file, line, reason)
