@@ -5,6 +5,7 @@ from dataclasses import asdict
 
 from _mcast.reporting.text.data import fencing_data
 from _mcast.scenario.source.duration import text as seconds
+from _mcast_site.model.algorithms import group_by
 from ..needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
 from .cluster_check import ClusterComparison
 from .comparison import DeliveryDifference, NetworkComparison
@@ -86,10 +87,7 @@ def _count_lossless_pairs(result: DeliveryResult) -> int:
 
 def _lines_by_cause(losses: dict[Pair, DeliveryLoss], *, label: str, verb: str) -> Iterator[str]:
     """Describe the pairs that have the same cause together, with the times of the first pair."""
-    pairs_by_cause: dict[str, list[Pair]] = {}
-    for pair, loss in losses.items():
-        pairs_by_cause.setdefault(loss.why, []).append(pair)
-    for cause, pairs in pairs_by_cause.items():
+    for cause, pairs in group_by(losses, lambda pair: losses[pair].why).items():
         loss = losses[pairs[0]]
         period = f"for {seconds(loss.lasts_s)}, starting at {seconds(round(loss.at_s, 1))}"
         yield f"  {label}: {format_pairs(pairs)}, {verb} {period}"

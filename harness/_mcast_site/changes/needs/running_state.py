@@ -1,6 +1,6 @@
 """Correct the state that the files of a site describe with the running state that its archives show."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from _mcast.config.cluster import ClusterConfig
@@ -21,6 +21,7 @@ from .cluster_versions import resolve_clusters
 from .delivery import Health
 from .evidence import SiteEvidence, current_card_names, listing_of, read_evidence
 from .state import SiteState, cluster_nodes, link_addresses
+from .switching import uplinks_by_card
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
@@ -64,11 +65,12 @@ def unusable_interfaces(host: Host, listing: Mapping[str, Interface], start: Sit
     for name in inactive_interfaces(host.configuration, None):
         if name not in listing or not listing[name].is_working:
             unusable.add(name)
-    for name in _cards(host) if listing else ():
+    for card in uplinks_by_card([host]) if listing else ():
+        name = card.name
         is_unplugged = name not in listing or _lacks_carrier(listing[name])
         # A card that is down under another name shows that the network tool ignores alternative names.
         is_unplugged |= name in listing and listing[name].name != name and not listing[name].is_enabled
-        is_explained = name in listing and _is_shut_down(Card(host.name, name), start)
+        is_explained = name in listing and _is_shut_down(card, start)
         if is_unplugged and not is_explained:
             unusable.add(name)
     return frozenset(unusable)
@@ -123,11 +125,6 @@ def hosts_that_regain_carrier(cards: Mapping[str, list[str]], old: SiteState, ne
             if _is_shut_down(Card(node, name), old) and not _is_shut_down(Card(node, name), new):
                 hosts.add(host)
     return hosts
-
-
-def _cards(host: Host) -> Iterator[str]:
-    for uplink in host.uplinks.values():
-        yield from uplink.cards
 
 
 def _lacks_carrier(interface: Interface) -> bool:

@@ -9,7 +9,7 @@ from _mcast.config.etc_hosts import HOSTS_FILE
 from _mcast.config.link_rules import Segment
 from _mcast.net.wire.membership import Address
 from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
-from _mcast_site.changes.needs.end_state.subnets import configured_hosts
+from _mcast_site.changes.needs.end_state.subnets import configured_hosts, is_in_node_subnet
 from _mcast_site.changes.needs.state import SiteState
 from _mcast_site.ingest.address_references import (
     AddressReference,
@@ -123,10 +123,10 @@ class Renumbering:
             new_host = self._new.hosts.get(host.name)
             is_server = host.name not in self._old.setting.nodes
             is_unchanged = new_host is not None and new_host.addresses == host.addresses
-            if is_server and is_unchanged and not self._is_on_link(address.value.ip):
+            if is_server and is_unchanged and not is_in_node_subnet(self._new, address.value.ip):
                 return f"{host.name} remains in {address.value.network}"
-        edges = EdgePorts(self._old)
-        if not self._is_on_link(ip) and (ports := edges.to_storage(edges.reached_from(self._segments(ip)))):
+        edges, is_on_link = EdgePorts(self._old), is_in_node_subnet(self._new, ip)
+        if not is_on_link and (ports := edges.to_storage(edges.reached_from(self._segments(ip)))):
             return f"the server behind {ports[0].port.title} may remain in the old subnet"
         return ""
 
@@ -135,8 +135,9 @@ class Renumbering:
         subnets = [subnet for subnet in self._subnets if ip in subnet]
         outdated = []
         for reference in self._references:
-            was_on_link = any(reference.address in subnet for subnet in subnets)
-            if reference.address == ip or (was_on_link and not self._is_on_link(reference.address)):
+            address = reference.address
+            was_on_link = any(address in subnet for subnet in subnets)
+            if address == ip or (was_on_link and not is_in_node_subnet(self._new, address)):
                 outdated.append(reference)
         return outdated
 
@@ -144,13 +145,6 @@ class Renumbering:
     def _references(self) -> list[AddressReference]:
         _, new = self._sites
         return address_references(new.inputs)
-
-    def _is_on_link(self, ip: Address) -> bool:
-        """Return whether an address is in a subnet of a node in NEW."""
-        for node in self._new.running:
-            if any(ip in own.value.network for own in self._new.hosts[node].addresses):
-                return True
-        return False
 
     def _segments(self, ip: Address) -> list[Segment]:
         segments: list[Segment] = []

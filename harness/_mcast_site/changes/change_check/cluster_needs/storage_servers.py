@@ -11,7 +11,7 @@ from _mcast.net.wire.membership import Address
 from _mcast_site.changes.needs.assessment import Assessment
 from _mcast_site.changes.needs.delivery import Connection, Health
 from _mcast_site.changes.needs.end_state.edge_ports import EdgePorts
-from _mcast_site.changes.needs.end_state.subnets import configured_nodes
+from _mcast_site.changes.needs.end_state.subnets import configured_nodes, is_in_node_subnet
 from _mcast_site.changes.needs.filters.access_lists import list_denials
 from _mcast_site.changes.needs.state import SiteState, parse_address
 from _mcast_site.ingest.address_references import address_references
@@ -165,7 +165,7 @@ class StorageCheck:
                 yield _fault(server, node, "it is not in the server's subnet, which has no known router")
             elif not is_in_use and hop is not None and has_routed_storage_port(state, hop.address, address):
                 yield _assumed_address(server)
-            elif not is_in_use or any(_is_on_link(state, peer, address) for peer in state.running):
+            elif not is_in_use or is_in_node_subnet(state, address):
                 yield _doubt(server, f"{node} needs a router to reach the storage server {server.host}")
         elif address in state.switching.address_owners:
             yield _fault(server, node, "a switch has that address")
@@ -216,14 +216,10 @@ class StorageCheck:
     @cached_property
     def _edited_addresses(self) -> set[Address]:
         """The addresses of unknown devices in the changed lines, such as those of firewall rules."""
-        old = {
-            (each.address, each.context, each.member.host)
-            for each in address_references(self._old_site.inputs)
-        }
-        new = {
-            (each.address, each.context, each.member.host)
-            for each in address_references(self._new_site.inputs)
-        }
+        old, new = (
+            {(each.address, each.context, each.member.host) for each in address_references(site.inputs)}
+            for site in (self._old_site, self._new_site)
+        )
         return {address for address, _, _ in old ^ new if not self._needs.new.owner_of(address)}
 
 
@@ -271,10 +267,6 @@ def _may_mount(state: SiteState, site: Site, connection: Connection, path: str) 
 def _known_owner(state: SiteState, address: Address) -> str:
     owner = state.owner_of(address)
     return owner if owner and state.hosts[owner].configuration else ""
-
-
-def _is_on_link(state: SiteState, node: str, address: Address) -> bool:
-    return any(address in own.value.network for own in state.hosts[node].addresses)
 
 
 def _is_in_unrouted_subnet(state: SiteState, address: Address) -> bool:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from _mcast.net.wire import ipv6
 from _mcast_site.ingest.configs.linux.bonds import is_bond_mode
 from _mcast_site.ingest.configs.linux.links import OVS
+from _mcast_site.model.algorithms import reachable
 from _mcast_site.model.attachments import FrameTracer
 from _mcast_site.model.devices import Device
 from _mcast_site.model.host_settings.table import BOND_OPTIONS
@@ -92,14 +93,11 @@ def _is_below_itself(network: HostNetwork[HostInterface], top: HostInterface) ->
         parent = network.interfaces.get(top.parent)
         if parent is not None and parent.kind != "vlan":
             return False  # The search from the parent finds any loop.
-    seen: set[str] = set()
-    pending = [top]
-    while pending:
-        for lower in _lower_interfaces(network, pending.pop()):
-            if lower.name not in seen:
-                seen.add(lower.name)
-                pending.append(lower)
-    return top.name in seen
+
+    def lower_names(name: str) -> list[str]:
+        return [lower.name for lower in _lower_interfaces(network, network.interfaces[name])]
+
+    return top.name in reachable(lower_names(top.name), lower_names)
 
 
 def _stacking_problems(device: Device, interface: HostInterface) -> Iterator[_Problem]:

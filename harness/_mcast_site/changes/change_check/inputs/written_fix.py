@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from _mcast.output import MANIFEST
+from _mcast.scenario.topology import display_path
 from _mcast_site.emit.differences.verification import apply_commands
 from _mcast_site.emit.differences.versions import supports
 from _mcast_site.ingest.bundles import InputFileError, Member, Snapshot
@@ -123,9 +124,7 @@ def load_inputs(names: Sequence[str], options: SiteOptions) -> Site:
 def short_path(name: str | Path) -> str:
     """Return a path relative to the current folder if it is inside that folder, and otherwise absolute."""
     path = Path(os.path.abspath(name))  # noqa: PTH100  links keep their names
-    if path.is_relative_to(Path.cwd()):
-        path = path.relative_to(Path.cwd())
-    return path.as_posix()
+    return display_path(path).as_posix()
 
 
 def stored_name(site: Site, member: Member) -> str:

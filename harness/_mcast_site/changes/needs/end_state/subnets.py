@@ -38,6 +38,11 @@ def configured_hosts(state: SiteState) -> list[Host]:
     return configured_nodes(state) + [host for host in others if host.configuration]
 
 
+def is_in_node_subnet(state: SiteState, address: Address) -> bool:
+    """Return whether an address is in a subnet of any member."""
+    return any(address in own.value.network for node in state.running for own in state.hosts[node].addresses)
+
+
 def is_internal(host: Host, interface: str) -> bool:
     """Return whether an interface is above no network card, like a loopback or a bridge for guests only."""
     if host.exits[interface]:
