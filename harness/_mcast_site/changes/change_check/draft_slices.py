@@ -7,6 +7,7 @@ from _mcast.assumptions import AssumptionCode
 from _mcast_site.ingest.draft.hosts.uplinks import uplink
 from _mcast_site.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from _mcast_site.model.devices import STANDARD_MTU
+from ..needs.cluster_versions import cluster_source
 from .network_models import as_mapping
 from .site import Deployment
 
@@ -81,12 +82,7 @@ def without_transit(draft: Draft, bypassed: frozenset[str]) -> Draft:
 
 def _switches_with_hosts(draft: Draft) -> set[str]:
     """Return the switches to which a node, or the bond of a host's bridge, is connected."""
-    names: set[str] = set()
-    for node in draft.nodes:
-        names.update(name for name, _ in node.ends)
-    for bridge in draft.switches:
-        names.update(name for name, _ in bridge.ends)
-    return names
+    return {name for name, _ in connected_ports(replace(draft, links=()))}
 
 
 def _joined_link(first: DraftLink, second: DraftLink, via: str) -> DraftLink:
@@ -110,7 +106,7 @@ def with_mtus(draft: Draft, site: Deployment, size: int) -> Draft:
         return draft
 
     reason = f"nodes without a host configuration are assumed to have an MTU of {size}, because of netmtu"
-    assumption = AssumptionCode.MTU.assumption(file=_cluster_file(site), reason=reason)
+    assumption = AssumptionCode.MTU.assumption(file=cluster_source(site.hosts), reason=reason)
     return replace(
         draft,
         switches=tuple(_with_default_mtu(switch, site) for switch in draft.switches),
@@ -125,14 +121,6 @@ def _with_default_mtu(switch: DraftSwitch, site: Deployment) -> DraftSwitch:
     if configuration is None:
         return switch
     return replace(switch, settings={"mtu": configuration.device.max_packet_size(), **switch.settings})
-
-
-def _cluster_file(site: Deployment) -> str:
-    """Return the name of the file that contains the cluster configuration, or an empty string."""
-    for host in site.hosts:
-        if host.device.cluster is not None:
-            return host.coverage.source
-    return ""
 
 
 def vlans_in_use(draft: Draft) -> set[int | None]:

@@ -265,19 +265,21 @@ class Inventory:
         return gateways
 
     @cached_property
+    def known_vlans(self) -> frozenset[int]:
+        """The default VLAN, and the VLANs that any switch mentions."""
+        devices = [configuration.device for configuration in self.switches.values()]
+        return frozenset({DEFAULT_VLAN}).union(*({*device.vlans, *device.named} for device in devices))
+
+    @cached_property
     def endpoints(self) -> dict[int, list[tuple[str, SwitchInterface]]]:
         """Maps each VLAN to the (switch, port) pairs that may be connected to a host in that VLAN."""
-        known_vlans = {DEFAULT_VLAN}
-        for configuration in self.switches.values():
-            known_vlans.update(configuration.device.vlans, configuration.device.named)
-
         endpoints: dict[int, list[tuple[str, SwitchInterface]]] = {}
         for switch, ports in self.in_use.items():
             for name, port in ports.items():
                 if port.port.lag or (switch, name) in self.link_ports:
                     continue
                 # A trunk may allow all VLANs, but only those that a switch mentions can have hosts.
-                vlans = sorted(known_vlans) if port.is_trunk else [port.untagged]
+                vlans = sorted(self.known_vlans) if port.is_trunk else [port.untagged]
                 for vlan in filter(port.forwards, vlans):
                     endpoints.setdefault(vlan, []).append((switch, port))
         return endpoints

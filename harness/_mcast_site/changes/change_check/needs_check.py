@@ -16,7 +16,7 @@ from ..needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
 from ..needs.cablings.search import Alternative, Cablings
 from ..needs.cablings.snooping import advice_for_working_site, question_about_flooding
 from ..needs.catalogue import MEMBERSHIPS, QUORUM, QUORUM_DEVICE, list_needs
-from ..needs.cluster_versions import NoClusterError
+from ..needs.cluster_versions import NoClusterError, cluster_source
 from ..needs.delivery import Health
 from ..needs.end_state.guest_vlans import GUEST_VLANS
 from ..needs.end_state.results import end_state_needs
@@ -551,6 +551,4 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
 
 def cluster_file_name(old: Site, new: Site) -> str:
     """Return the name of the new cluster configuration, or else that of the old one."""
-    configurations = (*new.devices, *old.devices)
-    with_cluster = [configuration for configuration in configurations if configuration.device.cluster]
-    return with_cluster[0].coverage.source
+    return cluster_source((*new.devices, *old.devices))

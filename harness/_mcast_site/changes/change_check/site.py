@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from _mcast.config.cluster import ClusterConfig
 from _mcast_site.ingest.cluster_inputs.config_copies import choose_cluster
 from _mcast_site.ingest.configs.read import Configuration
-from _mcast_site.ingest.draft.evidence import Evidence, HostRules
+from _mcast_site.ingest.draft.evidence import Evidence
 from _mcast_site.ingest.draft.measured_profiles import MeasuredSwitch, with_flooding, with_measured_profiles
 from _mcast_site.ingest.draft.model import Draft, DraftNode
 from _mcast_site.ingest.draft.network import draft
@@ -222,25 +222,21 @@ def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Eviden
 
     Neighbour entries from ``others`` are added unless they conflict with an entry from ``files``.
     """
-    neighbours = _neighbours(files)
+    own = _merged_evidence(files)
     claimed: set[tuple[str, ...]] = set()
-    for neighbour in neighbours:
+    for neighbour in own.neighbours:
         claimed |= _claimed_ends(neighbour)
-    for neighbour in _neighbours(others):
+    for neighbour in _merged_evidence(others).neighbours:
         if claimed.isdisjoint(_claimed_ends(neighbour)):
-            neighbours.append(neighbour)
+            own.neighbours.append(neighbour)
+    return Evidence(neighbours=own.neighbours, rules=own.rules)
 
-    rules: list[HostRules] = []
+
+def _merged_evidence(files: Sequence[InputFile]) -> Evidence:
+    evidence = Evidence()
     for file in files:
-        rules += file.evidence.rules
-    return Evidence(neighbours=neighbours, rules=rules)
-
-
-def _neighbours(files: Sequence[InputFile]) -> list[DiscoveredNeighbour]:
-    neighbours: list[DiscoveredNeighbour] = []
-    for file in files:
-        neighbours += file.evidence.neighbours
-    return neighbours
+        evidence.add(file.evidence)
+    return evidence
 
 
 def _claimed_ends(neighbour: DiscoveredNeighbour) -> set[tuple[str, ...]]:
@@ -261,7 +257,8 @@ def _without_moved_neighbours(
     """
     switches = dict(switches)
     current = {(entry.host, entry.port, entry.name) for entry in evidence.neighbours}
-    moved = [entry for entry in _neighbours(old) if (entry.host, entry.port, entry.name) not in current]
+    earlier = _merged_evidence(old).neighbours
+    moved = [entry for entry in earlier if (entry.host, entry.port, entry.name) not in current]
     devices = {name: configuration.device for name, configuration in switches.items()}
     for cable in discover_links(devices, moved, {}).cables:
         configuration, port = switches[cable.here.name], cable.here.port

@@ -10,6 +10,7 @@ from dataclasses import replace
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.batch.coordinator import Batch
 from _mcast_site.ingest.configs.read import Configuration
+from ..needs.cluster_versions import cluster_source
 from .comparison import NetworkComparison, compare
 from .network_models import SimulatedNetwork
 
@@ -55,10 +56,9 @@ def flooding_assumptions(
 ) -> Iterator[Assumption]:
     """Yield an assumption if multicast arrives only as long as the unknown switch does not snoop."""
     if any(comparison.needs_flooding for comparison in comparisons):
-        cluster_files = [file for file in files if file.device.cluster]
-        cited_file = cluster_files[0] if cluster_files else files[0]
+        source = cluster_source(files) or files[0].coverage.source
         reason = (
             "the result relies on the switch not snooping, or on a querier whose queries the hosts answer; "
             f"{_MISSING_INPUT}"
         )
-        yield AssumptionCode.SNOOPING_STATE.assumption(file=cited_file.coverage.source, reason=reason)
+        yield AssumptionCode.SNOOPING_STATE.assumption(file=source, reason=reason)

@@ -1,6 +1,6 @@
 """Determine the cluster configuration of each version of a site, as the site's corosync would run it."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 
@@ -189,3 +189,8 @@ def may_keep_version(copies: list[tuple[str, bool]]) -> bool:
     """
     are_local = all(path == "/etc/corosync/corosync.conf" for path, _ in copies)
     return are_local and any(is_unchanged for _, is_unchanged in copies)
+
+
+def cluster_source(configurations: Iterable[Configuration]) -> str:
+    """Return the name of the first file that contains a cluster configuration, or an empty string."""
+    return next((each.coverage.source for each in configurations if each.device.cluster), "")

@@ -28,7 +28,7 @@ from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions
 from .flows import NamedFlow
 from .start_state.cluster_keys import ClusterKeys
 from .start_state.unread_addresses import UnreadAddress
-from .switching import Outage, PoweredLayout, Switching, uplinks_by_card
+from .switching import Outage, PoweredLayout, Switching, cards_below, uplinks_by_card
 
 
 class ByIdentity[Value]:
@@ -293,8 +293,7 @@ class SiteState:
                 continue
             for address in link_addresses(config, node).values():
                 if address is not None and (assigned := host.find(address)):
-                    for path in host.exits[assigned.interface]:
-                        cards += [Card(node, name) for name in path.uplink.cards]
+                    cards += cards_below(host, assigned.interface)
         return cards
 
     def apply_switch_behaviour(

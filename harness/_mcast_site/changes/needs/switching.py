@@ -507,6 +507,11 @@ def uplinks_by_card(hosts: Iterable[Host]) -> dict[Card, PhysicalUplink]:
     return uplinks
 
 
+def cards_below(host: Host, interface: str) -> list[Card]:
+    """Return the network cards through which the frames of an interface leave a host."""
+    return [Card(host.name, name) for path in host.exits[interface] for name in path.uplink.cards]
+
+
 def outer_tag(path: Exit) -> int | None:
     """Return the VLAN tag that a switch sees on the frames of a host, or None for untagged frames."""
     return path.tags[0] if path.tags else None

@@ -18,7 +18,7 @@ from .filters.host_nat import with_nat
 from .hops import HostHop, PortHop
 from .packet_sizes import MtuLimit, size_outcome
 from .packets import SMALL_PACKET, denies_addresses, denies_packet, describe_packet, first_packet, reply_to
-from .switching import AccessList, ActivePort, Switching, outer_tag
+from .switching import AccessList, ActivePort, Switching, cards_below, outer_tag
 
 type _Ends = tuple[str, str]
 """The interfaces on which a packet leaves its sender and reaches its receiver."""
@@ -316,13 +316,13 @@ class Tracer:
                     return route.interface
         far_cards = self._far_cards(sender, out_interface)
         for interface in interfaces:
-            if any(card in far_cards for card in _cards_below(receiver, interface)):
+            if any(card in far_cards for card in cards_below(receiver, interface)):
                 return interface
         return interfaces[0]
 
     def _far_cards(self, host: Host, interface: str) -> list[Card | None]:
         """Return the far end of each card below an interface, or None for a card without a direct cable."""
-        return [self._direct_cables.get(card) for card in _cards_below(host, interface)]
+        return [self._direct_cables.get(card) for card in cards_below(host, interface)]
 
     def _require_address(self, host: Host, address: Address) -> None:
         """Require that a host has an address, and that no other device has it too."""
@@ -475,13 +475,6 @@ class Tracer:
         """Return the ports between a segment and the frames that enter a port, or None without a path."""
         entered = port.segment(tag)
         return None if entered is None else self._switching.path(segment, entered)
-
-
-def _cards_below(host: Host, interface: str) -> Iterator[Card]:
-    """Yield the network cards through which the frames of an interface leave a host."""
-    for uplink_path in host.exits[interface]:
-        for name in uplink_path.uplink.cards:
-            yield Card(host.name, name)
 
 
 def _host_limits(host: Host, interface: str, uplink_path: Exit) -> list[MtuLimit]:

@@ -35,7 +35,7 @@ from _mcast_site.model.names import base_name, match_device_name, to_scenario_na
 from _mcast_site.model.neighbours import DiscoveredNeighbour
 from _mcast_site.model.scripts.kernel_commands import KernelCommand
 from .card_names import renamed_cards
-from .cluster_versions import resolve_clusters, version_assumptions
+from .cluster_versions import cluster_source, resolve_clusters, version_assumptions
 from .emptied_hosts import emptied_hosts, with_renumbered_nodes
 from .evidence import current_card_names
 from .flows import NamedFlow, parse_named_flow
@@ -45,6 +45,7 @@ from .stand_in_nodes import USUAL_PREFIX, stand_in_assumptions, stand_in_node
 from .start_state.cluster_keys import ClusterKeys
 from .start_state.foreign_addresses import with_foreign_addresses
 from .state import RolloutSetting, SharedAddress, SiteState, cluster_nodes, link_addresses, parse_address
+from .switching import cards_below
 
 PUBLIC, CLUSTER = "public", "cluster"
 """The names of Ceph's networks."""
@@ -456,7 +457,7 @@ class _Resolver:
 
     def _guesses(self, state: SiteState) -> Iterator[Assumption]:
         """Yield the assumptions about the parts of the site that the input does not show."""
-        source = next(file.coverage.source for file in self._old_site.devices if file.device.cluster)
+        source = cluster_source(self._old_site.devices)
         yield from version_assumptions(self._old_site, self._clusters, source)
         yield from stand_in_assumptions(state, source)
         if not state.switches:
@@ -575,9 +576,8 @@ def _spans_switches(state: SiteState) -> bool:
     for host in state.hosts.values():
         for address in host.addresses:
             switches = switches_by_subnet.setdefault(address.value.network, set())
-            for path in host.exits[address.interface]:
-                cables = [state.cables.get(Card(host.name, name)) for name in path.uplink.cards]
-                switches.update(cable.switch for cable in cables if cable is not None)
+            cables = map(state.cables.get, cards_below(host, address.interface))
+            switches.update(cable.switch for cable in cables if cable is not None)
     return any(len(names) > 1 for names in switches_by_subnet.values())
 
 

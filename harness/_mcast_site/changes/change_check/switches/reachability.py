@@ -141,10 +141,7 @@ class Reachability:
         self._switches, self._inventory, self._moves = switches, inventory, moves
         self._lags = lags
         self._changed = [switch for switch in switches.values() if switch.new is not switch.old]
-        known_vlans = {DEFAULT_VLAN}
-        for switch in switches.values():
-            known_vlans.update(switch.old.vlans, switch.old.named)
-        self._known_vlans = frozenset(known_vlans)
+        self._known_vlans = inventory.known_vlans
         self._splits: dict[_Domain, _Split] = {}
 
     @cached_property

@@ -5,11 +5,13 @@ Most scripts only log, send notifications or make backups. A command that is not
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
 
 from _mcast_site.ingest.configs.base.classify import rule_for
 from _mcast_site.ingest.configs.base.line_coverage import Clause
 from _mcast_site.ingest.configs.base.line_rules import Effect
 from _mcast_site.ingest.configs.read import Configuration
+from _mcast_site.model.algorithms import reachable
 
 _SCRIPT_MENU = "/system script"
 _CODE_PROPERTY = {_SCRIPT_MENU: "source", "/system scheduler": "on-event"}
@@ -78,18 +80,12 @@ class RouterOsScripts:
 
 def _is_harmless(code: str, sources: Mapping[str, str]) -> bool:
     """Return whether all commands of a script, and of the scripts that it runs, are harmless."""
-    pending = [code]
-    visited = set()
-    while pending:
-        for words in _commands(pending.pop()):
-            script = _called_script(words)
-            if script is not None and script in sources:
-                if script not in visited:
-                    visited.add(script)
-                    pending.append(sources[script])
-            elif not _is_harmless_command(words):
-                return False
-    return True
+
+    def called_code(caller: str) -> list[str]:
+        return [sources[name] for name in map(_called_script, _commands(caller)) if name in sources]
+
+    commands = chain.from_iterable(map(_commands, reachable([code], called_code)))
+    return all(_called_script(words) in sources or _is_harmless_command(words) for words in commands)
 
 
 def _called_script(words: Sequence[str]) -> str | None:
