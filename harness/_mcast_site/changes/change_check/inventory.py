@@ -22,7 +22,6 @@ from _mcast_site.model.devices import Device, Port
 from _mcast_site.model.neighbours import DiscoveredLinks
 from _mcast_site.model.port_index import PortIndex, member_vlans
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
-from .draft_slices import bridge_uplinks
 
 _PARKING_VLAN = re.compile(
     r"(?:vlan\d*[_-]?)?(?:unused|spare|parking(?:[_-]?lot)?|black[_-]?hole|disabled)(?:[_-]?(?:ports?|vlan))?",
@@ -226,8 +225,13 @@ class Inventory:
         ends: list[tuple[str, str]] = []
         for node in draft.nodes:
             ends += node.ends
-        for bridge in bridges:
-            ends += bridge_uplinks(draft, bridge)
+        # A bridge reaches the switches through a bond, whose ends the bridge lists, or through a link.
+        for switch in draft.switches:
+            if switch.name in bridges:
+                ends += switch.ends
+        for link in draft.links:
+            if any(name in bridges for name in link.between):
+                ends += link.ends
         groups = [self._group(*end) for end in ends]
         return frozenset(group for group in groups if group is not None)
 
