@@ -82,7 +82,8 @@ def _is_harmless(code: str, sources: Mapping[str, str]) -> bool:
     """Return whether all commands of a script, and of the scripts that it runs, are harmless."""
 
     def called_code(caller: str) -> list[str]:
-        return [sources[name] for name in map(_called_script, _commands(caller)) if name in sources]
+        names = filter(None, map(_called_script, _commands(caller)))
+        return [sources[name] for name in names if name in sources]
 
     commands = chain.from_iterable(map(_commands, reachable([code], called_code)))
     return all(_called_script(words) in sources or _is_harmless_command(words) for words in commands)
