@@ -59,7 +59,8 @@ def _delay_actions(actions: Sequence[Action], late_s: Mapping[float, float]) -> 
 
 
 def _delay_end[Period: (PortBlock, PortTimer)](period: Period, late_s: Mapping[float, float]) -> Period:
-    return replace(period, until_s=late_s[period.until_s]) if period.until_s in late_s else period
+    until_s = period.until_s
+    return period if until_s is None else replace(period, until_s=late_s.get(until_s, until_s))
 
 
 def _delay_queries(config: SnoopingConfig) -> SnoopingConfig:
