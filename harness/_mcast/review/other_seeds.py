@@ -60,8 +60,11 @@ def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
     Hosts answer the first query in its version, and a Linux bridge floods for its max response time.
     """
     for dialect in Dialect:
-        queriers = {host.name: host.querier.get(dialect) for host in plan.querying_hosts}
-        started = {name: item.config for name, item in queriers.items() if item is not None and item.on}
+        started = {}
+        for host in plan.querying_hosts:
+            querier = host.querier.get(dialect)
+            if querier is not None and querier.on and not querier.config.start_delay_s:
+                started[host.name] = querier.config
         if len({(config.version, config.max_response_s) for config in started.values()}) > 1:
             for name in started:
                 yield f"if {name} starts just after the other queriers", replace(plan, late_querier=name)

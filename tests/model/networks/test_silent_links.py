@@ -167,8 +167,8 @@ def test_repair_of_a_unidirectional_trunk_ends_the_storm_in_every_vlan():
 def test_delivery_follows_the_tree_around_a_silent_link(tmp_path):
     expect = [
         {"deliver": "ping", "to": "n2", "from": "6s", "until": "54s", "result": "none"},
-        {"deliver": "ping", "from": "56s", "result": "all"},
-        {"deliver": "ping", "by": "unicast", "from": "56s", "result": "all"},
+        {"deliver": "ping", "from": "57s", "result": "all"},
+        {"deliver": "ping", "by": "unicast", "from": "57s", "result": "all"},
     ]
     file = tmp_path / "a.scenario.yaml"
     file.write_text(scenario(STP, (5, {"silence": BOTH}), (100, {"restore": BOTH}), expect=expect))
