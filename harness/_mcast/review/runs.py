@@ -25,10 +25,10 @@ from _mcast.engine.runner.session import preload, run_plan
 from _mcast.errors import HarnessError, LabError
 from _mcast.plan.types.model import Plan
 from .assess import NO_AUDIT, Audit
-from .bond_labs import needs_timer_labs, with_timer_labs
 from .checks import with_completed_review, with_review
 from .conclusion import conclude
 from .control_labs import ControlLabs, allows_lab_controls
+lazy from .bond_labs import needs_timer_labs, with_timer_labs
 
 _POLL_S = 1.0
 

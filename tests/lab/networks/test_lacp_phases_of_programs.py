@@ -19,8 +19,8 @@ network:
     a: {{bond: {{mode: 802.3ad, on: [sw, sw]}}}}
     b: {{on: sw, address: 10.77.0.9}}
 programs:
-  sender: {{on: a, run: [sh, -c, "{check} && exec {python} {folder}/send.py"]}}
-  receiver: {{on: b, run: [{python}, -u, {folder}/receive.py, "{timeout_s}"]}}
+  sender: {{on: a, run: [sh, -c, "{check} && exec {python} -S {folder}/send.py"]}}
+  receiver: {{on: b, run: [{python}, -uS, {folder}/receive.py, "{timeout_s}"]}}
 timeline: [{{at: 10s, silence: {{between: [a.{member}, sw]}}}}]
 expect: [{expectation}]
 """
@@ -45,6 +45,8 @@ while True:
 SURVIVES = "{never_prints: receiver, line: timed out}"
 TIMES_OUT = "{prints: receiver, line: timed out}"
 NEEDS_KERNEL_BOND = "cat /proc/net/bonding/*"
+MANY_LABS = pytest.mark.release
+"""A pass that is not withheld runs every further lab."""
 
 
 def run(tmp_path, timeout_s, expectation, *, member="eno2", check="true", seed=1):
@@ -64,12 +66,14 @@ def test_first_lab_has_the_latest_removal(tmp_path):
     ("timeout_s", "expectation", "options", "is_withheld"),
     [
         pytest.param(92, SURVIVES, {"seed": 2}, True, id="late-removal"),
-        pytest.param(110, SURVIVES, {}, False, id="long-timeout"),
-        pytest.param(30, SURVIVES, {"member": "eno1"}, False, id="unused-member"),
+        pytest.param(110, SURVIVES, {}, False, id="long-timeout", marks=MANY_LABS),
+        pytest.param(30, SURVIVES, {"member": "eno1"}, False, id="unused-member", marks=MANY_LABS),
         pytest.param(70, TIMES_OUT, {}, True, id="early-removal"),
-        pytest.param(50, TIMES_OUT, {}, False, id="short-timeout"),
+        pytest.param(50, TIMES_OUT, {}, False, id="short-timeout", marks=MANY_LABS),
         pytest.param(80, TIMES_OUT, {"check": NEEDS_KERNEL_BOND}, True, id="early-removal-by-kernel"),
-        pytest.param(110, SURVIVES, {"check": NEEDS_KERNEL_BOND}, False, id="long-timeout-by-kernel"),
+        pytest.param(
+            110, SURVIVES, {"check": NEEDS_KERNEL_BOND}, False, id="long-timeout-by-kernel", marks=MANY_LABS
+        ),
     ],
 )
 def test_pass_is_withheld_only_if_another_phase_fails(tmp_path, timeout_s, expectation, options, is_withheld):
