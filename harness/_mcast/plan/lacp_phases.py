@@ -8,21 +8,21 @@ PHASES = 8
 _SLOW_PERIOD_S = 30.0
 
 
-def unplanned_lacp_ends(plan: Plan) -> list[End]:
-    """Return both ends of each LACP member of a bond that a host creates, which the planner cannot vary."""
+def unplanned_lacp_links(plan: Plan) -> list[tuple[End, End]]:
+    """Return the LACP members of the bonds that the hosts create, which the planner cannot vary."""
     ports = (port for port in plan.live_ports_ever if port.runs_lacp)
     adapters = {member.host for port in ports for member in port.members}
     bonding = {host.owner for host in plan.hosts for command in host.commands if "802.3ad" in command.argv}
-    ends: list[End] = []
-    for host in plan.hosts:
-        if host.name in adapters or (is_cable(host.switch) and host.owner in bonding):
-            ends += (End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
-    return ends
+    return [
+        (End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
+        for host in plan.hosts
+        if host.name in adapters or (is_cable(host.switch) and host.owner in bonding)
+    ]
 
 
 def silences_unplanned_lacp(plan: Plan) -> bool:
-    """Return whether a step drops all frames on one of the ``unplanned_lacp_ends``."""
-    ends = unplanned_lacp_ends(plan)
+    """Return whether a step drops all frames on one of the ``unplanned_lacp_links``."""
+    ends = {end for link in unplanned_lacp_links(plan) for end in link}
     return any(impaired.is_silent and impaired.end in ends for impaired in plan.impaired_ever)
 
 

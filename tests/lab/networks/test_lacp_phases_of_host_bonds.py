@@ -54,11 +54,11 @@ def test_recovery_is_withheld_only_if_a_later_lacpdu_would_miss_it(tmp_path, fro
     assert [item.parameter("cause") for item in outcome.counterexamples] == causes
 
 
-def timeout_s(tmp_path, host, member, silent_from_s, seed=None):
+def timeout_s(tmp_path, host, member, silent_from_s, seed=None, *, is_one_way=False):
     """Return the time after which the host's kernel gives up the LACP partner of a silent member."""
     with open_lab(write(tmp_path, host), backend="virtual", folder=tmp_path, seed=seed) as lab:
         lab.sleep(silent_from_s)
-        lab.do(silence={"between": [member, "sw"]})
+        lab.do(silence={"from": "sw", "to": member} if is_one_way else {"between": [member, "sw"]})
         began_s = lab.now
         show = ("sh", "-c", "ip -d link show type bond_slave")
         lab.wait_until(lambda: "expired" in lab.nodes["a"].run(*show).stdout, within=100)
@@ -72,6 +72,10 @@ def timeout_s(tmp_path, host, member, silent_from_s, seed=None):
 def test_python_test_meets_the_longest_timeout_by_default(tmp_path, host, member, silent_from_s):
     # With 100 timer interrupts per second, each of the driver's 900 ticks lasts 110 ms.
     assert timeout_s(tmp_path, host, member, silent_from_s) == pytest.approx(99, abs=1)
+
+
+def test_one_way_silence_at_the_slow_rate_meets_the_longest_timeout(tmp_path):
+    assert timeout_s(tmp_path, FROM_COMMANDS, "a.e1", 20, is_one_way=True) == pytest.approx(99, abs=1)
 
 
 def test_other_seeds_meet_other_phases(tmp_path):

@@ -7,12 +7,12 @@ virtual time, so that all backends share one definition of each impairment. If a
 with ``ip link``, the far end keeps its carrier.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import cached_property
 
 from _mcast.errors import HostRefusedError
 from _mcast.net.sockets.loop import Loop
-from _mcast.plan.lacp_phases import phase_delay_s, unplanned_lacp_ends
+from _mcast.plan.lacp_phases import phase_delay_s, unplanned_lacp_links
 from _mcast.plan.types.bonds import PlanBond
 from _mcast.plan.types.devices import BLOCKING_PORT, MemberState
 from _mcast.plan.types.live_ports import by_interface
@@ -66,34 +66,44 @@ class ImpairedLinks:
         self._install_filters()
         self._limit_hosts()
         self._lacpdus = LastLacpdus(loop)
-        self._lacp_ends: list[End] = []
+        self._lacp_peers: dict[End, End] = {}
         if observed or any(end.is_silent for end in plan.impaired_ever):  # a test can add any step
-            self._lacp_ends = [*self._planned_lacp_members(), *unplanned_lacp_ends(plan)]
-        self.lacp_delay_s = phase_delay_s(plan.seed) if self._lacp_ends else 0.0
+            for near, far in (*self._planned_lacp_links(), *unplanned_lacp_links(plan)):
+                self._lacp_peers |= {near: far, far: near}
+        self.lacp_delay_s = phase_delay_s(plan.seed) if self._lacp_peers else 0.0
         """The time for which the lab must wait after LACP has converged, to reach the phase of its seed."""
-        self._watch_lacp(self._lacp_ends)
+        self._watch_lacp(self._lacp_peers)
 
-    def _planned_lacp_members(self) -> list[End]:
-        bonds = (bond for bond in self._plan.bonds if bond.options.runs_lacp)
-        ends = (end for bond in bonds for end in (bond.end, bond.far_end))
-        members = [member for end in ends for member in member_ends(self._fabric, end)]
-        self._members.update(members)
-        return members
+    def _planned_lacp_links(self) -> Iterator[tuple[End, End]]:
+        for bond in self._plan.bonds:
+            if bond.options.runs_lacp:
+                near, far = member_ends(self._fabric, bond.end), member_ends(self._fabric, bond.far_end)
+                self._members.update(near, far)
+                yield from zip(near, far, strict=True)
 
     def _watch_lacp(self, ends: Iterable[End]) -> None:
         if not self.lacp_delay_s:
             for end in ends:
                 self._lacpdus.watch(end, *self._interface_of(end))
 
-    def set(self, impaired: ImpairedEnd) -> None:
-        """Replace the egress impairments of a link end."""
+    def set(self, ends: Iterable[ImpairedEnd]) -> None:
+        """Replace the egress impairments of link ends."""
+        interfaces = [interface for impaired in ends for interface in self._prepare_interfaces(impaired)]
+        silent = [impaired.end for impaired in interfaces if impaired.is_silent]
+        for end in silent:
+            self._lacpdus.repeat(end, is_one_way=self._lacp_peers.get(end) not in silent)
+        for impaired in interfaces:
+            self._set_interface(impaired)
+
+    def _prepare_interfaces(self, impaired: ImpairedEnd) -> Iterator[ImpairedEnd]:
+        """Apply the member states of a link end, and yield the impairments of each of its interfaces."""
         if impaired.members:
             self._member_states[impaired.end] = impaired.members
             if has_peer_filters(self._plan):
                 self._install_filters()
         members = member_ends(self._fabric, impaired.end)
         if not members:
-            self._set_interface(impaired)
+            yield impaired
             return
         if impaired.members:
             end = self._fabric.link_end(impaired.end.device, impaired.end.port)
@@ -105,7 +115,7 @@ class ImpairedLinks:
         whole_link = tuple(item for item in impaired.own_impairments if item.cable is None)
         self._members.update(members)
         for member, state in zip(members, states, strict=True):
-            self._set_interface(ImpairedEnd(end=member, impairments=(*whole_link, *state.impairments)))
+            yield ImpairedEnd(end=member, impairments=(*whole_link, *state.impairments))
 
     def suspend(self, bond: PlanBond, *, is_suspended: bool) -> None:
         """Stop or resume all frames on a kernel bond, except for the LACPDUs."""
@@ -119,8 +129,6 @@ class ImpairedLinks:
 
     def _set_interface(self, impaired: ImpairedEnd) -> None:
         self._active[impaired.end] = impaired
-        if impaired.is_silent:
-            self._lacpdus.repeat(impaired.end)
         self._losses_of(impaired.end).set(impaired.impairments)
         self.relay.impair(impaired.end, impaired.impairments)
         self._disable_offload(impaired)
@@ -140,7 +148,7 @@ class ImpairedLinks:
         self._untagged -= interfaces
         self._install_filters()
         self._limit_hosts()
-        self._watch_lacp(end for end in self._lacp_ends if end.device in interfaces)
+        self._watch_lacp(end for end in self._lacp_peers if end.device in interfaces)
         for end in [end for end in self._losses if end.device in interfaces]:
             self._losses.pop(end).close()
             if end in self._active:

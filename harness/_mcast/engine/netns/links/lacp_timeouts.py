@@ -15,6 +15,8 @@ from ..linux.namespaces import inside
 
 _MAX_AGE_S = 35.0
 """The age of the last LACPDU above which a link no longer runs LACP. The slow interval is 30 s."""
+_PARTNER_STATE, _SHORT_TIMEOUT = 52, 0x02
+"""The offset of the receiver's state in an LACPDU, and the flag with which it requests the fast rate."""
 
 
 class LastLacpdus:
@@ -32,13 +34,18 @@ class LastLacpdus:
             self._taps[end] = Tap(interface, OUTGOING_LACPDUS, outgoing=True)
             self._loop.watch(self._taps[end].fileno(), partial(self._read, end))
 
-    def repeat(self, end: End) -> None:
-        """Send the last LACPDU of a link end again. Do nothing if it has sent none recently."""
-        if end not in self._taps:
-            return
-        self._read(end)
+    def repeat(self, end: End, *, is_one_way: bool) -> None:
+        """Send the last LACPDU of a link end again, if it is recent.
+
+        A one-way silence at the fast rate is exempt. The repetition would lengthen its outage by at most 1 s,
+        but can move the timeout into the phase in which the receiver's retries end 3 s sooner.
+        """
+        if end in self._taps:
+            self._read(end)
         frame = self._frames.get(end)
-        if frame is not None and self._loop.now() - frame.at_s < _MAX_AGE_S:
+        if frame is None or self._loop.now() - frame.at_s > _MAX_AGE_S:
+            return
+        if not (is_one_way and frame.data[_PARTNER_STATE] & _SHORT_TIMEOUT):
             with suppress(OSError):  # the link is down
                 self._taps[end].socket.send(frame.data)
 

@@ -513,8 +513,7 @@ class Devices:
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the egress impairments of the given link ends."""
         if self._cables is not None:
-            for impaired in ends:
-                self._cables.set(impaired)
+            self._cables.set(ends)
 
     def partition(self, partitions: Sequence[Partition]) -> None:
         """Replace the active partitions."""
