@@ -97,9 +97,8 @@ def find_failing_peers(variations: Variations) -> Iterator[Assumption]:
 
 def may_time_out(plan: Plan) -> bool:
     """Return whether a plan has LACP, and a step that drops all frames on some link."""
-    switches = (*plan.switches, *(switch for action in plan.actions for switch in action.switches))
     has_lacp = any(bond.options.runs_lacp for bond in plan.bonds)
-    if not has_lacp and not any(port.lacp for switch in switches for port in switch.ports):
+    if not has_lacp and not any(port.lacp for switch in plan.switches_ever for port in switch.ports):
         return False
     return any(end.is_silent for end in plan.impaired_ever)
 

@@ -362,7 +362,9 @@ def _ports(network: Network) -> Iterator[_Port]:
                 if (found := network.switches.get(switch)) is not None and found.vlans:
                     yield other, switch, str(link.vlan)
     for _, name, switch_with_bond in network.switch_entries():
-        for end in switch_with_bond.bond.on if switch_with_bond.bond is not None else ():
+        if switch_with_bond.bond is None:
+            continue
+        for end in switch_with_bond.bond.on:
             switch, _, vlan = end.partition(":")[0].rpartition(".")
             if vlan.isdecimal():
                 yield name, switch, vlan

@@ -65,7 +65,9 @@ def unusable_interfaces(host: Host, listing: Mapping[str, Interface], start: Sit
     for name in inactive_interfaces(host.configuration, None):
         if name not in listing or not listing[name].is_working:
             unusable.add(name)
-    for card in uplinks_by_card([host]) if listing else ():
+    if not listing:
+        return frozenset(unusable)
+    for card in uplinks_by_card([host]):
         name = card.name
         is_unplugged = name not in listing or _lacks_carrier(listing[name])
         # A card that is down under another name shows that the network tool ignores alternative names.

@@ -89,7 +89,7 @@ class ImpairedLinks:
     def set(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the egress impairments of link ends."""
         interfaces = [interface for impaired in ends for interface in self._prepare_interfaces(impaired)]
-        silent = [impaired.end for impaired in interfaces if impaired.is_silent]
+        silent = dict.fromkeys(impaired.end for impaired in interfaces if impaired.is_silent)
         for end in silent:
             self._lacpdus.repeat(end, is_one_way=self._lacp_peers.get(end) not in silent)
         for impaired in interfaces:

@@ -46,8 +46,7 @@ class LastLacpdus:
         if frame is None or self._loop.now() - frame.at_s > _MAX_AGE_S:
             return
         if not (is_one_way and frame.data[_PARTNER_STATE] & _SHORT_TIMEOUT):
-            with suppress(OSError):  # the link is down
-                self._taps[end].socket.send(frame.data)
+            self._taps[end].send(frame.port, frame.data)
 
     def close(self) -> None:
         """Close the sockets."""
