@@ -1,23 +1,46 @@
 """Decide whether the phase of LACP's timers can matter in a run, and select that phase from the seed."""
 
+from collections import Counter
+from collections.abc import Sequence
+
+from _mcast.net.protocols.link_aggregation import (
+    FAST_INTERVAL_S,
+    FAST_TIMEOUT_S,
+    LONGEST_TICK,
+    RETRY_S,
+    SHORT_RETRY_S,
+    SLOW_INTERVAL_S,
+)
 from .resolve.device_names import is_cable
 from .types.model import End, Plan
 
 PHASES = 8
 """The number of consecutive seeds whose labs have different phases."""
-_SLOW_PERIOD_S = 30.0
+
+type LacpLink = tuple[End, End]
 
 
-def unplanned_lacp_links(plan: Plan) -> list[tuple[End, End]]:
-    """Return the LACP members of the bonds that the hosts create, which the planner cannot vary."""
+def unplanned_lacp_links(plan: Plan) -> list[LacpLink]:
+    """Return the links that can be LACP members of a host's own bond, which the planner cannot vary."""
     ports = (port for port in plan.live_ports_ever if port.runs_lacp)
     adapters = {member.host for port in ports for member in port.members}
-    bonding = {host.owner for host in plan.hosts for command in host.commands if "802.3ad" in command.argv}
+    adapters |= _parallel_adapters(plan)
     return [
         (End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
         for host in plan.hosts
-        if host.name in adapters or (is_cable(host.switch) and host.owner in bonding)
+        if host.name in adapters
     ]
+
+
+def _parallel_adapters(plan: Plan) -> set[str]:
+    """Return the adapters of parallel direct cables between two nodes that configure their own network."""
+    configured = {host.owner for host in plan.hosts if host.has_linux_state or host.init}
+    cabled = [host for host in plan.hosts if is_cable(host.switch) and host.owner in configured]
+    owners: dict[str, frozenset[str]] = {}
+    for host in cabled:
+        owners[host.switch] = owners.get(host.switch, frozenset()) | {host.owner}
+    counts = Counter(pair for pair in owners.values() if len(pair) == 2)
+    return {host.name for host in cabled if counts[owners[host.switch]] > 1}
 
 
 def silences_unplanned_lacp(plan: Plan) -> bool:
@@ -31,4 +54,19 @@ def phase_delay_s(seed: int) -> float:
 
     The delay of the default seed is 0. Its lab sends an LACPDU just before each silence instead.
     """
-    return (seed - 1) % PHASES * _SLOW_PERIOD_S / PHASES
+    return (seed - 1) % PHASES * SLOW_INTERVAL_S / PHASES
+
+
+def can_miss_lacpdu(silent_s: float, deaf_rates: Sequence[bool], *, are_both_fast: bool) -> bool:
+    """Return whether, in some phase, a silence ends just after the last LACPDUs for one slow interval.
+
+    ``deaf_rates`` specifies for each end that has received nothing whether it uses the fast rate.
+    """
+    if all(deaf_rates) and not are_both_fast:
+        return False  # the other end never expires, and keeps sending every second
+    interval_s = FAST_INTERVAL_S if are_both_fast else SLOW_INTERVAL_S
+    earliest_s, latest_s = 2 * interval_s + FAST_TIMEOUT_S, 3 * interval_s + FAST_TIMEOUT_S
+    if are_both_fast and len(deaf_rates) == 1:  # the other end expires in turn, and then retries
+        earliest_s, latest_s = earliest_s + SHORT_RETRY_S, latest_s + RETRY_S
+    periods = (silent_s - earliest_s) // SLOW_INTERVAL_S
+    return periods >= 0 and silent_s <= (latest_s + periods * SLOW_INTERVAL_S) * LONGEST_TICK

@@ -18,6 +18,12 @@ FAST_INTERVAL_S, SLOW_INTERVAL_S = 1.0, 30.0
 """The time between two LACPDUs."""
 FAST_TIMEOUT_S, SLOW_TIMEOUT_S = 3 * FAST_INTERVAL_S, 3 * SLOW_INTERVAL_S
 """The time without an LACPDU after which a member link stops carrying traffic."""
+LACP_TICK_S = 0.1
+"""The interval at which the bonding driver runs its LACP state machines."""
+LONGEST_TICK = 1.1
+"""The factor by which LACP's timers can run late. Their tick of 100 ms takes 110 ms if CONFIG_HZ is 100."""
+RETRY_S, SHORT_RETRY_S = 6.0, 3.0
+"""The longest and the shortest time for which an expired member sends LACPDUs every second (measured)."""
 WAIT_WHILE_S = 2.0
 """The LACP aggregate wait time, in seconds.
 

@@ -18,6 +18,9 @@ from itertools import product
 from _mcast.net.protocols.link_aggregation import (
     FAST_INTERVAL_S,
     FAST_TIMEOUT_S,
+    LONGEST_TICK,
+    RETRY_S,
+    SHORT_RETRY_S,
     SLOW_INTERVAL_S,
     SLOW_TIMEOUT_S,
     WAIT_WHILE_S,
@@ -31,8 +34,6 @@ from ..types.impairment import FrameKind, Impairment, OneCable
 
 LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
 _LACP_INTERVALS_S = {LacpRate.FAST: FAST_INTERVAL_S, LacpRate.SLOW: SLOW_INTERVAL_S}
-_LONGEST_TICK = 1.1
-"""The factor by which LACP's timers can run late. Their tick of 100 ms takes 110 ms if CONFIG_HZ is 100."""
 _HANDSHAKE_S = 1.0
 """The longest time from a member's first LACPDU until both ends use the member again."""
 _CARRIER_DETECTION_S = 0.1
@@ -41,8 +42,6 @@ ARP_DETECTION_INTERVALS = 3
 """The number of intervals within which the ARP monitor gives up a member that receives nothing."""
 _NEGOTIATION_S = 3.0
 """The time from link-up until a bond that had no members forwards (2.7 to 3.1 s with Linux 6.1)."""
-_RETRY_S, _SHORT_RETRY_S = 6.0, 3.0
-"""The longest and the shortest time for which an expired member sends LACPDUs every second (measured)."""
 _MONITOR_LAG_S = 0.001
 """The time by which a late link monitor follows the other end's, so that it misses that end's report."""
 _SIDES = (0, 1)
@@ -430,18 +429,18 @@ class Aggregates:
         expired_s = [self._expired_s.get((aggregate.host, member.cable, side), at_s) for side in _SIDES]
         if at_s <= max(expired_s) + FAST_TIMEOUT_S - FAST_INTERVAL_S:
             return at_s
-        slow_from_s, longest_s = min(expired_s) + FAST_TIMEOUT_S, SLOW_INTERVAL_S * _LONGEST_TICK
+        slow_from_s, longest_s = min(expired_s) + FAST_TIMEOUT_S, SLOW_INTERVAL_S * LONGEST_TICK
         if not member.is_early:
             return at_s + (slow_from_s - at_s) % longest_s
         # The window for each further LACPDU begins one interval later, and ends one longest interval later.
         rate = aggregate.written.lacp_rate
-        lag_s = (LACP_TIMEOUTS_S[rate] + FAST_TIMEOUT_S) * (_LONGEST_TICK - 1)
+        lag_s = (LACP_TIMEOUTS_S[rate] + FAST_TIMEOUT_S) * (LONGEST_TICK - 1)
         window_end_s = slow_from_s + _LACP_INTERVALS_S[rate] + lag_s + _HANDSHAKE_S
         if is_late:
             count = math.floor((at_s + FAST_INTERVAL_S - slow_from_s) / SLOW_INTERVAL_S) + 1
             return min(at_s + longest_s + _HANDSHAKE_S, window_end_s + count * longest_s)
         if min(expired_s) < max(expired_s):  # an end that has received the LACPDU retries again
-            window_end_s += _RETRY_S
+            window_end_s += RETRY_S
         return max(at_s, slow_from_s + math.ceil((at_s - window_end_s) / longest_s) * SLOW_INTERVAL_S)
 
     def _skip_updelay(self, aggregate: Aggregate, side: int, at_s: float) -> None:
@@ -465,11 +464,11 @@ class Aggregates:
             return _carrier_detection_s(written), "the link is down"
         if written.mode is BondMode.LACP and any(deaf):
             rate = aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)
-            timeout_s, retry_s = LACP_TIMEOUTS_S[rate], _RETRY_S
+            timeout_s, retry_s = LACP_TIMEOUTS_S[rate], RETRY_S
             if member.is_early:
-                timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], _SHORT_RETRY_S
+                timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], SHORT_RETRY_S
             elif aggregate.case.early_members is not None:
-                timeout_s, retry_s = timeout_s * _LONGEST_TICK, retry_s * _LONGEST_TICK
+                timeout_s, retry_s = timeout_s * LONGEST_TICK, retry_s * LONGEST_TICK
             if deaf[side]:
                 return timeout_s, f"no LACPDU received for {seconds(LACP_TIMEOUTS_S[rate])}"
             # An end that still receives LACPDUs uses the link until its partner has stopped retrying.

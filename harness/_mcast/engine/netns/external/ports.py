@@ -9,7 +9,6 @@ import errno
 import selectors
 import socket
 import struct
-import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -33,7 +32,7 @@ from _mcast.net.sockets.packet import (
 )
 from ..linux import nft
 from ..linux.error_hints import EGRESS_HOOK
-from ..linux.link_states import get_link, link_attribute
+from ..linux.link_states import carrier_changes, get_link
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from .eligibility import eligible_interfaces
 
@@ -44,7 +43,6 @@ _MARK = 0x4D45
 _UNMARKED = nft.meta(nft.Meta.NFT_META_MARK), nft.compare(struct.pack("=I", _MARK), nft.Cmp.NFT_CMP_NEQ)
 _TABLE = "mcast-external-{}"
 _READ_AT_ONCE = 256
-_IFLA_CARRIER_CHANGES = 35
 
 
 class Loss(StrEnum):
@@ -101,8 +99,7 @@ class ExternalPort:
 
     def carrier_changes(self) -> int:
         """Return how often the link has gone down or come up. The caller can be in any namespace."""
-        message = self._netlink.ask(get_link(self._index))
-        return int.from_bytes(link_attribute(message, _IFLA_CARRIER_CHANGES), sys.byteorder)
+        return carrier_changes(self._netlink.ask(get_link(self._index)))
 
 
 @contextmanager

@@ -38,6 +38,8 @@ class Bundles:
         """Whether each end is administratively up. A host's end is not tracked, and counts as up."""
         self._carriers: dict[End, Sequence[bool]] = {}
         """Whether each member is plugged in, by the partner's end."""
+        self.late_members: set[End] = set()
+        """The ends of the LACP members, also of live ports, that count as expired until a late rejoin."""
         for bundle in bundles:
             self._carriers[bundle.ends[_PARTNER].end] = bundle.spec.carriers
             for side, endpoint in enumerate(bundle.ends):
@@ -148,8 +150,9 @@ class Bundles:
                 is_waiting = (
                     state.awaits_link_monitor or state.is_negotiating or state.is_expired or not has_started
                 )
+                is_late = (member.device, member.veth.name) in self.late_members
                 if is_up:
-                    in_use.append(bond.oper_state is OperState.UP and not is_waiting)
+                    in_use.append(bond.oper_state is OperState.UP and not (is_waiting or is_late))
         return in_use
 
     def active_member(self, end: End) -> int | None:

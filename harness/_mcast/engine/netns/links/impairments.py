@@ -12,7 +12,7 @@ from functools import cached_property
 
 from _mcast.errors import HostRefusedError
 from _mcast.net.sockets.loop import Loop
-from _mcast.plan.lacp_phases import phase_delay_s, unplanned_lacp_links
+from _mcast.plan.lacp_phases import LacpLink, phase_delay_s, unplanned_lacp_links
 from _mcast.plan.types.bonds import PlanBond
 from _mcast.plan.types.devices import BLOCKING_PORT, MemberState
 from _mcast.plan.types.live_ports import by_interface
@@ -24,6 +24,7 @@ from ..linux.namespaces import inside
 from ..linux.offload import compute_checksums
 from .fabric import Fabric
 from .filters import InstalledTables, filter_tables
+from .lacp_rejoins import LateRejoins
 from .lacp_timeouts import LastLacpdus
 from .losses import Losses, can_log_drops, drop_oversized, drop_tagged, loss_rules, require_silent_drops
 from .relay import Relay, member_ends
@@ -66,15 +67,16 @@ class ImpairedLinks:
         self._install_filters()
         self._limit_hosts()
         self._lacpdus = LastLacpdus(loop)
-        self._lacp_peers: dict[End, End] = {}
+        self._rejoins = LateRejoins(loop, self._lacpdus, self._set_late)
+        self._lacp_links: dict[End, LacpLink] = {}
         if observed or any(end.is_silent for end in plan.impaired_ever):  # a test can add any step
-            for near, far in (*self._planned_lacp_links(), *unplanned_lacp_links(plan)):
-                self._lacp_peers |= {near: far, far: near}
-        self.lacp_delay_s = phase_delay_s(plan.seed) if self._lacp_peers else 0.0
+            for link in (*self._planned_lacp_links(), *unplanned_lacp_links(plan)):
+                self._lacp_links |= dict.fromkeys(link, link)
+        self.lacp_delay_s = phase_delay_s(plan.seed) if self._lacp_links else 0.0
         """The time for which the lab must wait after LACP has converged, to reach the phase of its seed."""
-        self._watch_lacp(self._lacp_peers)
+        self._watch_lacp(self._lacp_links)
 
-    def _planned_lacp_links(self) -> Iterator[tuple[End, End]]:
+    def _planned_lacp_links(self) -> Iterator[LacpLink]:
         for bond in self._plan.bonds:
             if bond.options.runs_lacp:
                 near, far = member_ends(self._fabric, bond.end), member_ends(self._fabric, bond.far_end)
@@ -89,11 +91,22 @@ class ImpairedLinks:
     def set(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the egress impairments of link ends."""
         interfaces = [interface for impaired in ends for interface in self._prepare_interfaces(impaired)]
-        silent = dict.fromkeys(impaired.end for impaired in interfaces if impaired.is_silent)
-        for end in silent:
-            self._lacpdus.repeat(end, is_one_way=self._lacp_peers.get(end) not in silent)
+        changed = {impaired.end: impaired for impaired in interfaces if impaired.end in self._lacp_links}
+        for link in dict.fromkeys(self._lacp_links[end] for end in changed):
+            current = (changed.get(end) or self._active.get(end) for end in link)
+            silent = [impaired.end for impaired in current if impaired and impaired.is_silent]
+            for end in silent:
+                self._lacpdus.repeat(end, is_one_way=len(silent) == 1)
+            if self._is_observed:  # the review varies the rejoins of any other run
+                self._rejoins.follow(link, silent)
         for impaired in interfaces:
             self._set_interface(impaired)
+
+    def _set_late(self, link: LacpLink, is_late: bool) -> None:
+        late_members = self._fabric.bundles.late_members
+        for end in link:
+            (late_members.add if is_late else late_members.discard)((end.device, end.port))
+            self._set_interface(self._active.get(end) or ImpairedEnd(end=end, impairments=()))
 
     def _prepare_interfaces(self, impaired: ImpairedEnd) -> Iterator[ImpairedEnd]:
         """Apply the member states of a link end, and yield the impairments of each of its interfaces."""
@@ -129,7 +142,8 @@ class ImpairedLinks:
 
     def _set_interface(self, impaired: ImpairedEnd) -> None:
         self._active[impaired.end] = impaired
-        self._losses_of(impaired.end).set(impaired.impairments)
+        is_late = (impaired.end.device, impaired.end.port) in self._fabric.bundles.late_members
+        self._losses_of(impaired.end).set(impaired.impairments, drops_lacpdus=is_late)
         self.relay.impair(impaired.end, impaired.impairments)
         self._disable_offload(impaired)
 
@@ -148,7 +162,7 @@ class ImpairedLinks:
         self._untagged -= interfaces
         self._install_filters()
         self._limit_hosts()
-        self._watch_lacp(end for end in self._lacp_peers if end.device in interfaces)
+        self._watch_lacp(end for end in self._lacp_links if end.device in interfaces)
         for end in [end for end in self._losses if end.device in interfaces]:
             self._losses.pop(end).close()
             if end in self._active:

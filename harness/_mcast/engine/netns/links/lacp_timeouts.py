@@ -4,19 +4,23 @@ The timeout runs from the last LACPDU, and the phase of a kernel bond cannot be 
 repeats the last LACPDU of a link just before the link falls silent, as if the two had coincided.
 """
 
+import socket
 from contextlib import suppress
 from functools import partial
 
 from _mcast.net.sockets.bpf import OUTGOING_LACPDUS
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Frame, Tap
+from _mcast.plan.lacp_phases import LacpLink
 from _mcast.plan.types.model import End
+from ..linux.link_states import carrier_changes, get_link
 from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket, RefusedError
 
 _MAX_AGE_S = 35.0
 """The age of the last LACPDU above which a link no longer runs LACP. The slow interval is 30 s."""
-_PARTNER_STATE, _SHORT_TIMEOUT = 52, 0x02
-"""The offset of the receiver's state in an LACPDU, and the flag with which it requests the fast rate."""
+_ACTOR_STATE, _PARTNER_STATE, _SHORT_TIMEOUT = 32, 52, 0x02
+"""The offsets of the sender's and the receiver's state in an LACPDU, and the flag for the fast rate."""
 
 
 class LastLacpdus:
@@ -26,11 +30,14 @@ class LastLacpdus:
         self._loop = loop
         self._taps: dict[End, Tap] = {}
         self._frames: dict[End, Frame] = {}
+        self._interfaces: dict[End, tuple[int, int]] = {}
+        """The namespace and the interface index of each end."""
 
     def watch(self, end: End, namespace: int, interface: str) -> None:
         """Start to capture at a link end, or move its capture to a new namespace."""
         self._unwatch(end)
         with inside(namespace), suppress(OSError):  # a host's commands can rename the interface
+            self._interfaces[end] = namespace, socket.if_nametoindex(interface)
             self._taps[end] = Tap(interface, OUTGOING_LACPDUS, outgoing=True)
             self._loop.watch(self._taps[end].fileno(), partial(self._read, end))
 
@@ -47,6 +54,26 @@ class LastLacpdus:
             return
         if not (is_one_way and frame.data[_PARTNER_STATE] & _SHORT_TIMEOUT):
             self._taps[end].send(frame.port, frame.data)
+
+    def resume(self, link: LacpLink) -> None:
+        """Send the last LACPDUs of a link again, regardless of their age, to restart its negotiation."""
+        for end in link:
+            if frame := self._frames.get(end):
+                self._taps[end].send(frame.port, frame.data)
+
+    def fast_rates(self, link: LacpLink) -> list[bool]:
+        """Return whether each end requests the fast rate. The list is empty unless both ends run LACP."""
+        if not all(end in self._frames for end in link):
+            return []
+        return [bool(self._frames[end].data[_ACTOR_STATE] & _SHORT_TIMEOUT) for end in link]
+
+    def carrier_changes(self, link: LacpLink) -> int:
+        """Return how often the watched ends of a link have gone down or come up."""
+        count = 0
+        for namespace, index in (self._interfaces[end] for end in link if end in self._taps):
+            with NetlinkSocket(namespace=namespace) as netlink, suppress(RefusedError):  # it can be deleted
+                count += carrier_changes(netlink.ask(get_link(index)))
+        return count
 
     def close(self) -> None:
         """Close the sockets."""

@@ -29,6 +29,7 @@ from ..linux import layers, link_states
 from ..linux.link_states import OperState
 from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket
+from ..linux.sockets import INTERFACE
 from .cabling import MAX_MTU
 from .port_devices import HIDDEN_MAC, PortDevices
 from .vlan_fabric import VlanBridge, VlanFabric
@@ -199,7 +200,7 @@ class LiveFabric(VlanFabric):
                 states.append(PortStatus.DOWN)
             elif in_bond.awaits_link_monitor or (port.runs_lacp and not in_bond.has_lacp_state):
                 states.append(PortStatus.NEGOTIATING)
-            elif in_bond.is_expired:
+            elif in_bond.is_expired or (member.host, INTERFACE) in self.bundles.late_members:
                 states.append(PortStatus.EXPIRED)
             elif in_bond.is_negotiating:
                 states.append(PortStatus.NEGOTIATING)

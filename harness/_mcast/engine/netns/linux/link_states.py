@@ -4,6 +4,7 @@ Attribute numbers follow include/uapi/linux/if_link.h. This module performs no I
 """
 
 import socket
+import sys
 from dataclasses import dataclass
 from enum import IntEnum
 
@@ -69,6 +70,11 @@ def link_attribute(message: bytes, *path: int) -> bytes:
     for kind in path:
         value = parse_attributes(value).get(kind, b"")
     return value
+
+
+def carrier_changes(message: bytes) -> int:
+    """Return how often the link of an RTM_NEWLINK message has gone down or come up."""
+    return int.from_bytes(link_attribute(message, 35), sys.byteorder)  # IFLA_CARRIER_CHANGES
 
 
 def link_state(message: bytes) -> LinkState:

@@ -60,6 +60,7 @@ _FIRST_QUERY_TIMEOUT_S = 0.1
 
 The bridge sends that query on the next kernel tick.
 """
+_LATE_REJOIN = "a repaired LACP member has just missed an LACPDU, so it rejoins only after about 35 s"
 
 
 class Devices:
@@ -512,8 +513,14 @@ class Devices:
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the egress impairments of the given link ends."""
-        if self._cables is not None:
-            self._cables.set(ends)
+        if self._cables is None:
+            return
+        were_late = set(self._fabric.bundles.late_members)
+        self._cables.set(ends)
+        if self._fabric.bundles.late_members - were_late:
+            self._emit(Remark(at_s=self._clock.now(), text=_LATE_REJOIN))
+            self._live_ports.update()
+            self._bonds.suspend_expired(self._cables)
 
     def partition(self, partitions: Sequence[Partition]) -> None:
         """Replace the active partitions."""

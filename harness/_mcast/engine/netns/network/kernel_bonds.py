@@ -14,6 +14,7 @@ from functools import partial
 from _mcast.analysis.observations.model import PortState, StepExecuted
 from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
+from _mcast.net.protocols.link_aggregation import LACP_TICK_S
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.bonds import REPORTS_EVERY_S, PlanBond, describe_failover
 from _mcast.plan.types.live_ports import PortStatus
@@ -28,7 +29,6 @@ from ..linux.namespaces import inside
 from ..linux.sockets import INTERFACE
 from ..recording.clock import Clock
 from .host_helpers import HostHelpers
-from .port_monitor import LACP_TICK_S
 
 _IDLE_POLL_S = 1.0
 """The interval at which LACP states are read. The kernel does not report every change."""
@@ -79,7 +79,7 @@ class KernelBonds:
         for name, bond in self._standby.items():
             self._active[name] = self._fabric.bundles.active_member(self._end_of(bond))
             self._watch(name)
-        self._suspend_expired(links)
+        self._poll(links)
 
     def _offset_lacp_timers(self, links: ImpairedLinks) -> None:
         """Delay the LACP timers of the switches, because separate devices rarely run in phase.
@@ -95,8 +95,14 @@ class KernelBonds:
         for bond in self._negotiating:
             self._fabric.bundles.set_partner_running(self._end_of(bond), is_running=True)
 
-    def _suspend_expired(self, links: ImpairedLinks) -> None:
-        """Keep suspending the ports that have no LACP partner, as a switch does. Linux would use a member."""
+    def _poll(self, links: ImpairedLinks) -> None:
+        self.suspend_expired(links)
+        if self._negotiating:
+            interval_s = LACP_TICK_S if self._suspended else _IDLE_POLL_S
+            self._loop.call_at(self._loop.now() + interval_s, partial(self._poll, links))
+
+    def suspend_expired(self, links: ImpairedLinks) -> None:
+        """Suspend the ports that have no LACP partner, as a switch does. Linux would use a member."""
         expired = set()
         for bond in self._negotiating:
             if self._fabric.bundles.is_negotiating(self._end_of(bond)):
@@ -104,9 +110,6 @@ class KernelBonds:
             if (bond in expired) != (bond in self._suspended):
                 links.suspend(bond, is_suspended=bond in expired)
         self._suspended = expired
-        if self._negotiating:
-            check = partial(self._suspend_expired, links)
-            self._loop.call_at(self._loop.now() + (LACP_TICK_S if expired else _IDLE_POLL_S), check)
 
     def replaces(self, action: Action) -> bool:
         """Return whether an action is the predicted reaction of a bond that decides for itself."""

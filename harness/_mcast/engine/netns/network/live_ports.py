@@ -7,6 +7,7 @@ from functools import partial
 from _mcast.analysis.observations.model import Remark
 from _mcast.engine.common.base import Emit
 from _mcast.name_matching import format_names
+from _mcast.net.protocols.link_aggregation import LACP_TICK_S
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.resolve.device_names import is_cable
 from _mcast.plan.types.live_ports import LivePort, address_only_interfaces, by_interface
@@ -21,7 +22,7 @@ from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket
 from ..recording.clock import Clock
 from .drivers import SwitchDriver
-from .port_monitor import LACP_TICK_S, PortMonitor
+from .port_monitor import PortMonitor
 
 _NEGOTIATION_LIMIT_S = 10.0
 """The time allowed for LACP at the start. A mode mismatch never converges, so the timeout is not an error."""
@@ -96,8 +97,7 @@ class LivePorts:
         """Run the lab until the ports whose hosts have just booted forward."""
         loop, monitors = self._loop, self._monitors
         loop.wait_until(lambda: not self._is_negotiating(), loop.now() + _NEGOTIATION_LIMIT_S)
-        for monitor in monitors:
-            monitor.update()
+        self.update()
         delay_s = max((monitor.port.forward_delay_s for monitor in monitors), default=0.0) + LACP_TICK_S
         loop.wait_until(lambda: not any(map(PortMonitor.is_blocking, monitors)), loop.now() + delay_s)
 
@@ -152,6 +152,10 @@ class LivePorts:
             else:
                 monitor.remove()
         self._monitors = [continuing.get(port) or self._create_monitor(port) for port in ports]
+        self.update()
+
+    def update(self) -> None:
+        """Bring all ports in line with the current state of their members."""
         for monitor in self._monitors:
             monitor.update()
 

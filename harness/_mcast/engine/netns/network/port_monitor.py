@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from _mcast.analysis.observations.model import PortState
 from _mcast.engine.common.base import Emit
+from _mcast.net.protocols.link_aggregation import LACP_TICK_S
 from _mcast.net.sockets.loop import Alarm, Loop
 from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from _mcast.plan.types.live_ports import LivePort, PortStatus
@@ -17,8 +18,6 @@ from ..links.wiring import End
 from ..recording.clock import Clock
 from .drivers import SwitchDriver
 
-LACP_TICK_S = 0.1
-"""The interval at which the bonding driver runs its LACP state machines."""
 _IDLE_POLL_S = 1.0
 """The polling interval while no member negotiates. The kernel does not report every LACP state change."""
 _WHOLE_PORT = ""
