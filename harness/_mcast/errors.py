@@ -9,6 +9,8 @@ but a doubt remains that could reverse the pass.
 from __future__ import annotations
 
 import errno
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from enum import IntEnum
 from pathlib import Path
@@ -134,6 +136,15 @@ def write_error(what: object, error: OSError, *, option: str = FOLDER_OPTION) ->
     if error.errno in _FULL:
         cure = f"free some disk space, or {cure}"
     return WriteError(f"{what} cannot be written: {error.strerror}", cure)
+
+
+@contextmanager
+def reporting_write_errors(what: object, *, option: str = FOLDER_OPTION) -> Iterator[None]:
+    """Convert an OSError in a ``with`` block to the result of ``write_error``."""
+    try:
+        yield
+    except OSError as error:
+        raise write_error(what, error, option=option) from error
 
 
 class LabError(HarnessError):

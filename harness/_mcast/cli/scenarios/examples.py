@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from _mcast.errors import ExitCode, write_error
+from _mcast.errors import ExitCode, reporting_write_errors
 from _mcast.name_matching import resolve_name
 from _mcast.output import OverwriteError, write_output
 from _mcast.scenario import topology
@@ -179,14 +179,12 @@ def copy_example(example: CatalogueEntry | Path, destination: Path) -> list[Path
     """
     sources = _folder_files(example) if isinstance(example, Path) else _source_files(example)
     contents = {destination / name: _copied_content(source) for name, source in sources.items()}
-    try:
+    with reporting_write_errors(destination, option="--folder DIR"):
         _check_existing_files(contents)
         for path, content in contents.items():
             if not path.exists():
                 path.parent.mkdir(parents=True, exist_ok=True)
                 write_output(path, content, executable=content.startswith(b"#!"))
-    except OSError as error:
-        raise write_error(destination, error, option="--folder DIR") from error
     return list(contents)
 
 

@@ -10,7 +10,7 @@ import click
 
 from _mcast.engine.images import cache, preparation
 from _mcast.engine.images.limits import MEGABYTE
-from _mcast.errors import ExitCode, ImageError, write_error
+from _mcast.errors import ExitCode, ImageError, reporting_write_errors
 from _mcast.image_sources import SYNTAX, ImageSource, parse_source
 from _mcast.plan.build import build_all
 from ..shared import common
@@ -89,15 +89,13 @@ def remove(names: tuple[str, ...], superseded: bool, everything: bool) -> ExitCo
     elif superseded:
         selected += [image for image in images if not image.sources]
     in_use = []
-    try:
+    with reporting_write_errors(cache.folder(), option="XDG_CACHE_HOME=DIR"):
         cache.delete_abandoned_workspaces()
         for image in dict.fromkeys(selected):
             if cache.remove(image.digest):
                 click.echo(f"removed {_describe(image)}")
             else:
                 in_use.append(_abbreviate(image.digest))
-    except OSError as error:
-        raise write_error(cache.folder(), error, option="XDG_CACHE_HOME=DIR") from error
     if in_use:
         raise ImageError(f"another process is using {', '.join(in_use)}; stop its labs, and try again")
     return ExitCode.PASSED

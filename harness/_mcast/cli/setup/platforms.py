@@ -13,7 +13,7 @@ from _mcast.analysis.observations.record import read
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.pool import Pool
 from _mcast.engine.runner.request import RunRequest
-from _mcast.errors import ExitCode, LabError, write_error
+from _mcast.errors import ExitCode, LabError, reporting_write_errors
 from _mcast.platform_names import resolve_platform
 from _mcast.reporting.text import outcomes
 from _mcast.scenario import profiles
@@ -70,10 +70,8 @@ def command(
     wanted = {_reference(name): load_profile(name) for name in names or profiles.names()}
     with tempfile.TemporaryDirectory(prefix="mcast-platforms-") as temporary:
         folder = Path(temporary) if keep is None else keep
-        try:
+        with reporting_write_errors(folder, option="--keep DIR"):
             folder.mkdir(parents=True, exist_ok=True)
-        except OSError as error:
-            raise write_error(folder, error, option="--keep DIR") from error
         rows = _run(wanted, folder, jobs)
     if wants_json:
         click.echo(json.dumps(table.data(rows), indent=2))

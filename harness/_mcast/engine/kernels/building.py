@@ -16,7 +16,7 @@ from dataclasses import astuple, dataclass
 from importlib.resources import files
 from pathlib import Path
 
-from _mcast.errors import HostError, LabError, write_error
+from _mcast.errors import HostError, LabError, reporting_write_errors
 from . import (
     address_space_patches,
     cache,
@@ -173,11 +173,9 @@ def build(source: Path | None, jobs: int, tell: ProgressCallback) -> Kernel:
     wanted = source or newest_source()
     assert wanted is not None
     kept = cache.folder()
-    try:
+    with reporting_write_errors(kept, option="XDG_CACHE_HOME=DIR"):
         kept.mkdir(parents=True, exist_ok=True)
         workspace = tempfile.TemporaryDirectory(prefix=".building-", dir=kept)
-    except OSError as error:
-        raise write_error(kept, error, option="XDG_CACHE_HOME=DIR") from error
     with workspace as made, ExitStack() as before_removal:
         before_removal.callback(tell, "removing the build folder")
         tree = (_copied if wanted.is_dir() else _unpacked)(wanted, Path(made), tell)

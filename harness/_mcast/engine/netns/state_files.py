@@ -1,6 +1,6 @@
 """Record the kernel state of the hosts whose state the plan does not know."""
 
-from _mcast.errors import write_error
+from _mcast.errors import reporting_write_errors
 from _mcast.plan.types.model import Plan
 from ..common.base import Options
 from ..common.inspection import inspected_hosts, state_file
@@ -15,7 +15,5 @@ def record_host_states(plan: Plan, options: Options, enter_host: Enter) -> None:
         with enter_host(host):
             text = options.inspector.list_state(host)
         file = state_file(options.folder, host)
-        try:
+        with reporting_write_errors(file):
             file.write_text(text, encoding="utf-8", errors="replace")
-        except OSError as error:
-            raise write_error(file, error) from error

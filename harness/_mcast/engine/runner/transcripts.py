@@ -15,7 +15,7 @@ from _mcast.analysis.observations.model import Record, ToolOutputLine
 from _mcast.analysis.observations.program_log import last_lines
 from _mcast.analysis.observations.program_records import LogRead, ProgramOutput, ProgramStarted
 from _mcast.analysis.observations.record import Recorder
-from _mcast.errors import write_error
+from _mcast.errors import reporting_write_errors
 from _mcast.plan.types.model import Plan
 lazy from .secret_filter import SecretFilter
 
@@ -67,21 +67,16 @@ class Transcripts:
 
     def _append(self, name: str, host: str, text: str) -> None:
         path = self._folder / f"{name}-{host}.txt"
-        try:
-            with path.open("a", encoding="utf-8") as file:
-                file.write(text)
-        except OSError as error:
-            raise write_error(path, error) from error
+        with reporting_write_errors(path), path.open("a", encoding="utf-8") as file:
+            file.write(text)
 
     def _store_log(self, record: LogRead) -> LogRead:
         """Write a log file, and return its record with only the last lines."""
         path = self._folder / "logs" / record.host / posixpath.normpath(record.path).lstrip("/")
-        try:
-            if not record.problem:
+        if not record.problem:
+            with reporting_write_errors(path):
                 path.parent.mkdir(parents=True, exist_ok=True)
                 path.write_text(record.text, encoding="utf-8")
-        except OSError as error:
-            raise write_error(path, error) from error
         return replace(record, text="\n".join(last_lines(record.text)))
 
 

@@ -3,7 +3,7 @@
 import time
 from pathlib import Path
 
-from _mcast.errors import write_error
+from _mcast.errors import reporting_write_errors
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Tap
 from _mcast.net.wire.pcap import PcapWriter
@@ -18,29 +18,23 @@ class Capture:
     def __init__(self, port: str, path: Path, loop: Loop) -> None:
         self._loop = loop
         self._path = path
-        try:
+        with reporting_write_errors(path):
             self._file = path.open("wb")
-        except OSError as error:
-            raise write_error(path, error) from error
         self._writer = PcapWriter(self._file)
         self._tap = Tap(port, outgoing=True)
         self._wall_clock_s = time.time() - time.monotonic()
         loop.watch(self._tap.fileno(), self._read)
 
     def _read(self) -> None:
-        for frame in self._tap.frames():
-            try:
+        with reporting_write_errors(self._path):
+            for frame in self._tap.frames():
                 self._writer.write(frame.data, frame.at_s + self._wall_clock_s)
-            except OSError as error:
-                raise write_error(self._path, error) from error
 
     def flush(self) -> None:
         """Make the frames so far readable in the file. Raises HostError if writing fails."""
         self._read()
-        try:
+        with reporting_write_errors(self._path):
             self._file.flush()
-        except OSError as error:
-            raise write_error(self._path, error) from error
 
     def close(self) -> None:
         """Write the remaining frames and close the file. Raises HostError if writing fails."""
@@ -48,7 +42,5 @@ class Capture:
             self._read()
         finally:
             self._loop.unwatch_and_close(self._tap)
-            try:
+            with reporting_write_errors(self._path):
                 self._file.close()
-            except OSError as error:
-                raise write_error(self._path, error) from error
