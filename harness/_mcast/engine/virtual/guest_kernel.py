@@ -9,7 +9,6 @@ This module imports little, so that a kernel can boot while the rest of the harn
 """
 
 import atexit
-import fcntl
 import os
 import shutil
 import signal
@@ -26,6 +25,7 @@ from ..common.process_status import read_status
 from ..kernels.polling_patches import HOST_NAME_SIZE, PROCESS_NAME_SIZE, RUNNING_VARIABLE
 from . import boot, memory
 from .cpu_affinity import pinned_to_one_cpu
+lazy from ..locks import try_lock
 
 POLL_INTERVAL_S = 0.01
 BOOT_LIMIT_S = 60.0
@@ -141,24 +141,16 @@ class GuestKernel:
         Yield False if the kernel is already in use, or has been removed. ``beside_caller`` specifies that the
         caller keeps computing, so that the kernel needs another CPU.
         """
-        try:
-            lock = os.open(self.folder, os.O_RDONLY | os.O_CLOEXEC)
-        except FileNotFoundError:
+        lock = try_lock(self.folder)
+        if lock is None:
             yield False
             return
         try:
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
-                yield False
-                return
-            try:
-                with pinned_to_one_cpu(self._process.pid, beside_caller=beside_caller):
-                    self._signal(signal.SIGCONT)
-                    yield True
-            finally:
-                self._signal(signal.SIGSTOP)
+            with pinned_to_one_cpu(self._process.pid, beside_caller=beside_caller):
+                self._signal(signal.SIGCONT)
+                yield True
         finally:
+            self._signal(signal.SIGSTOP)
             os.close(lock)
 
     def suspend(self) -> None:
@@ -198,12 +190,13 @@ class GuestKernel:
         with suppress(FileNotFoundError):  # the kernel has been abandoned
             memory.check_console(self._console.read_text(encoding="utf-8", errors="replace"), self._memory_mb)
 
-    def crash_error(self, console_log: Path) -> LabError:
-        """Save the console output of a kernel that has exited, and return the error to raise."""
+    def crash_error(self, console_log: Path | None = None) -> LabError:
+        """Return the error for a kernel that has exited, and save its output in any ``console_log``."""
         problem = "the User Mode Linux kernel exited unexpectedly"
-        with suppress(OSError):  # the error still quotes the last lines
-            shutil.copyfile(self._console, console_log)
-            problem += f" (see {console_log})"
+        if console_log is not None:
+            with suppress(OSError):  # the error still quotes the last lines
+                shutil.copyfile(self._console, console_log)
+                problem += f" (see {console_log})"
         return LabError(f"{problem}:\n{self.console_tail()}")
 
     def check_boot(self) -> None:

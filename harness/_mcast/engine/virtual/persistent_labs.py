@@ -81,12 +81,10 @@ def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, opti
                 machine.check_memory()
                 if holder.error is not None:
                     raise holder.error from error
-                raise LabError(
-                    f"the User Mode Linux kernel exited unexpectedly:\n{machine.console_tail()}"
-                ) from error
+                raise machine.crash_error() from error
             if not machine.is_alive():
                 machine.check_memory()
-                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{machine.console_tail()}")
+                raise machine.crash_error()
 
 
 class _HostEndpoint:
