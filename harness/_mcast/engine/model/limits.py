@@ -13,6 +13,8 @@ lazy from _mcast.plan.workloads.corosync import PlanCorosync
 lazy from . import router_firewalls
 lazy from .firewall_limits import ip_versions, unsupported_rules
 
+_USE_LAB = "run the scenario in a lab with --backend netns or --backend virtual"
+
 
 def refusals(plan: Plan) -> tuple[str, ...]:
     """Return a message for each part of the plan that the model cannot evaluate."""
@@ -57,7 +59,7 @@ def _competing_sources(plan: Plan) -> Iterator[str]:
         if any(item.is_linux_bridge and item.source_filtering for _, item in snooping_configurations(plan)):
             yield (
                 f"the model cannot predict which {MAX_BRIDGE_SOURCES} sources of {group} a Linux bridge "
-                "keeps for a port; run the scenario in a lab with --backend netns or --backend virtual"
+                f"keeps for a port; {_USE_LAB}"
             )
 
 
@@ -70,63 +72,50 @@ def _linux_state(plan: Plan) -> Iterator[str]:
         return
     if not plan.linux_hosts:
         return
-    remedy = "run the scenario in a lab with --backend netns or --backend virtual"
     if others := [name for name in plan.linux_hosts if not router_firewalls.is_simulated(plan, name)]:
-        yield f'the model cannot evaluate the "linux" commands and files of {format_names(others)}; {remedy}'
+        names = format_names(others)
+        yield f'the model cannot evaluate the "linux" commands and files of {names}; {_USE_LAB}'
         return
     for router in plan.linux_hosts:
         for problem in router_firewalls.find_problems(plan, router):
-            yield f"{router}: the model {problem}; {remedy}"
+            yield f"{router}: the model {problem}; {_USE_LAB}"
 
 
 def _unrouted_routers(plan: Plan) -> Iterator[str]:
     if plan.unrouted_routers:
-        yield (
-            f'the model cannot simulate "unicast_routes: off" on {format_names(plan.unrouted_routers)}; '
-            "run the scenario in a lab with --backend netns or --backend virtual"
-        )
+        names = format_names(plan.unrouted_routers)
+        yield f'the model cannot simulate "unicast_routes: off" on {names}; {_USE_LAB}'
 
 
 def _reloads(plan: Plan) -> Iterator[str]:
     if plan.has_reloads:
-        yield (
-            'the model cannot simulate "reload_corosync"; '
-            "run the scenario in a lab with --backend netns or --backend virtual"
-        )
+        yield f'the model cannot simulate "reload_corosync"; {_USE_LAB}'
 
 
 def _connections(plan: Plan) -> Iterator[str]:
     if plan.has_address_moves:
-        yield (
-            'the model cannot simulate "move_address"; '
-            "run the scenario in a lab with --backend netns or --backend virtual"
-        )
+        yield f'the model cannot simulate "move_address"; {_USE_LAB}'
     if names := ", ".join(entry.name for entry in plan.connections):
-        yield (
-            f"the model cannot probe connections ({names}); "
-            "run the scenario in a lab with --backend netns or --backend virtual"
-        )
+        yield f"the model cannot probe connections ({names}); {_USE_LAB}"
 
 
 def _congestion(plan: Plan) -> Iterator[str]:
-    remedy = "run the scenario in a lab with --backend netns or --backend virtual"
     if plan.bulk:
         names = ", ".join(flow.name for flow in plan.bulk)
-        yield f"the model cannot simulate bulk traffic ({names}); {remedy}"
+        yield f"the model cannot simulate bulk traffic ({names}); {_USE_LAB}"
     elif plan.has_congestion:
-        yield f'the model cannot simulate queues with a "priority"; {remedy}'
+        yield f'the model cannot simulate queues with a "priority"; {_USE_LAB}'
 
 
 def _spanning_tree(plan: Plan) -> Iterator[str]:
-    remedy = "run the scenario in a lab with --backend netns or --backend virtual"
     if storm := next((action.storm for action in plan.actions if action.storm is not None), None):
         loop = f"the loop through {', '.join(storm.switches)}"
         if storm.one_way_link:
             loop += f", which STP forms with the unidirectional link {storm.one_way_link}"
         alternative = "" if storm.one_way_link else 'set "spanning_tree: on", or '
-        yield f"the model cannot simulate the broadcast storm in {loop}; {alternative}{remedy}"
+        yield f"the model cannot simulate the broadcast storm in {loop}; {alternative}{_USE_LAB}"
     if plan.native_trees:
-        yield f'the model cannot run a native spanning tree; remove "native", or {remedy}'
+        yield f'the model cannot run a native spanning tree; remove "native", or {_USE_LAB}'
 
 
 def _balanced_multicast(plan: Plan) -> Iterator[str]:
@@ -196,10 +185,7 @@ def _vxlan_addresses(plan: Plan) -> Iterator[str]:
     endpoints = {host for vxlan in plan.vxlans for _, host in vxlan.endpoints}
     for action in plan.actions:
         if action.kind is ActionKind.REMOVE_ADDRESS and action.target in endpoints:
-            yield (
-                f"{action.target}: the model cannot remove the address of a VXLAN endpoint; "
-                "run the scenario in a lab with --backend netns or --backend virtual"
-            )
+            yield f"{action.target}: the model cannot remove the address of a VXLAN endpoint; {_USE_LAB}"
 
 
 def _underlay_bonds(plan: Plan) -> Iterator[str]:
@@ -211,7 +197,4 @@ def _underlay_bonds(plan: Plan) -> Iterator[str]:
         if plan.is_in_underlay(impaired.end.device):
             members.update((item.cable.name, None) for item in impaired.impairments if item.cable is not None)
     for member in members:
-        yield (
-            f"{member}: the model cannot simulate a faulty bond member in a VXLAN underlay; "
-            "run the scenario in a lab with --backend netns or --backend virtual"
-        )
+        yield f"{member}: the model cannot simulate a faulty bond member in a VXLAN underlay; {_USE_LAB}"
