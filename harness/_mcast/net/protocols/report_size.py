@@ -10,17 +10,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..wire.membership import GroupRecord, RecordType
+from ..wire.membership import EXCLUDE_RECORDS, GroupRecord
 
 _HEAD = 4
 """The size, in octets, of the fields that precede the group address in a group record.
 
 These fields are the record type, the auxiliary data length and the number of sources.
-"""
-_UNSPLITTABLE = (RecordType.IS_EX, RecordType.TO_EX)
-"""The group record types that are truncated instead of split if they are too large for a report.
-
-Splitting does not work for these types, because the second record would replace the first.
 """
 
 
@@ -49,7 +44,8 @@ def _parts(record: GroupRecord, left: int, room: int) -> Iterator[GroupRecord]:
     ``left`` is the space remaining in the current report, and ``room`` is the space in each later report,
     both in octets.
     """
-    if record.type in _UNSPLITTABLE:
+    if record.type in EXCLUDE_RECORDS:
+        # These records are truncated instead of split, because the second record would replace the first.
         yield replace(record, sources=record.sources[: _sources_in(room, record)])
         return
     first, fits = 0, _sources_in(left, record)

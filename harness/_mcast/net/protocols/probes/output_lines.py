@@ -168,7 +168,7 @@ def _omping_event(peer: str, rest: str) -> ProbeEvent | None:
     elif joined := _O_JOINED.match(rest):
         event = JoinEvent(peer=peer, group=joined["group"], source=joined["source"])
     elif answer := _O_ANSWER.match(rest):
-        event = _omping_answer(peer, answer)
+        event = _reply(peer, answer, int(answer["size"]))
     elif figures := _O_FIGURES.match(rest):
         event = _omping_figures(peer, figures)
     elif rest.startswith(_O_STOPS):
@@ -176,12 +176,12 @@ def _omping_event(peer: str, rest: str) -> ProbeEvent | None:
     return event
 
 
-def _omping_answer(peer: str, match: re.Match[str]) -> ParsedReply:
+def _reply(peer: str, match: re.Match[str], size: int | None = None) -> ParsedReply:
     return ParsedReply(
         peer=peer,
         cast=AnswerCast(match["cast"]),
         sequence=int(match["seq"]),
-        size=int(match["size"]),
+        size=size,
         distance=try_parse(int, match["dist"] or ""),
         time_s=_seconds(match["time"]),
         duplicate=match["dup"] is not None,
@@ -265,7 +265,7 @@ class SsmpingParser:
             self._peer = self._peer if pinging["peer"] == "S" else pinging["peer"]
             return (PingStarted(peer=self._peer, own=pinging["own"]),)
         if answer := _S_ANSWER.match(line):
-            return (_ssmping_answer(answer),)
+            return (_reply(answer["peer"], answer),)
         return self._statistics(line)
 
     def _statistics(self, line: str) -> tuple[ProbeEvent, ...]:
@@ -294,17 +294,6 @@ class SsmpingParser:
         assert figures is not None
         self._pending = None
         return replace(figures, least_s=times[0], mean_s=times[1], most_s=times[2], deviation_s=times[3])
-
-
-def _ssmping_answer(match: re.Match[str]) -> ParsedReply:
-    return ParsedReply(
-        peer=match["peer"],
-        cast=AnswerCast(match["cast"]),
-        sequence=int(match["seq"]),
-        distance=try_parse(int, match["dist"] or ""),
-        time_s=_seconds(match["time"]),
-        duplicate=match["dup"] is not None,
-    )
 
 
 class McFirstParser:
@@ -351,10 +340,8 @@ class McFirstParser:
 
 
 def _seconds(text: str | None, divisor: float = _MS) -> float | None:
-    try:
-        return None if text is None else float(text) / divisor
-    except ValueError:
-        return None
+    value = try_parse(float, text or "")
+    return None if value is None else value / divisor
 
 
 def _round_trip_times(text: str) -> tuple[float | None, ...]:
