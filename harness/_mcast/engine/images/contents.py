@@ -6,7 +6,7 @@ from contextlib import suppress
 from _mcast.errors import ImageError
 from . import cache
 from .debian import mirrors
-from .workspace import ProgressCallback, Workspace
+from .workspace import Workspace
 
 _DEFAULT_MIRROR = "http://deb.debian.org/debian"
 _KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
@@ -23,7 +23,7 @@ _APT_OPTIONS = (
 _LIST_PROGRAMS = "/usr/lib/apt/apt-helper cat-file lists/*Contents-* | grep -E '^(usr/)?s?bin/[^/ ]+ +[^ ]+$'"
 
 
-def find_packages(release: str, on_progress: ProgressCallback = lambda _: None) -> dict[str, str]:
+def find_packages(release: str) -> dict[str, str]:
     """Return a package for the name of each program. The result is empty if the index is unavailable.
 
     The index of a release is downloaded once.
@@ -32,7 +32,7 @@ def find_packages(release: str, on_progress: ProgressCallback = lambda _: None) 
     with suppress(OSError, ValueError):
         return dict(json.loads(file.read_bytes()))
     try:
-        with cache.open_workspace(file.name, on_progress) as workspace:
+        with cache.open_workspace(file.name, lambda _: None) as workspace:
             packages = _download(release, workspace)
             complete = workspace.folder / file.name
             complete.write_text(json.dumps(packages), encoding="ascii")

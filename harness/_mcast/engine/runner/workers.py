@@ -189,7 +189,7 @@ class Worker:
         return os.waitid(P_PIDFD, self.pidfd, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
 
     def leave(self) -> None:
-        """Detach from a child that will outlive this process."""
+        """Close the descriptors of a child that has been reaped or will outlive this process."""
         self._reaped = True
         os.close(self.pipe)
         os.close(self.pidfd)
@@ -204,9 +204,7 @@ class Worker:
             # The child is still a zombie, so its process group ID cannot have been reused yet.
             os.killpg(self.pid, signal.SIGKILL)
         _, status = os.waitpid(self.pid, 0)
-        self._reaped = True
-        os.close(self.pipe)
-        os.close(self.pidfd)
+        self.leave()
         if os.WIFSIGNALED(status):
             return f"was killed by {signal.Signals(os.WTERMSIG(status)).name}"
         return f"exited with status {os.WEXITSTATUS(status)}"

@@ -197,6 +197,10 @@ def _link(index: int, attrs: Attributes, flags: int = _CHANGE, *, up: bool | Non
     return encode(message, RTM_NEWLINK, flags)
 
 
+def _link_info(kind: str, data: Attributes) -> tuple[str, Any]:
+    return "IFLA_LINKINFO", {"attrs": [("IFLA_INFO_KIND", kind), ("IFLA_INFO_DATA", {"attrs": data})]}
+
+
 def name_field(name: str) -> bytes:
     """Return an interface name padded with NUL bytes to 16 bytes.
 
@@ -230,12 +234,11 @@ def new_bridge(index: int, name: str, mac: str, mtu: int, options: Mapping[str, 
     """Return the netlink message that creates a bridge with the given BRIDGE_OPTIONS and brings the bridge
     up.
     """
-    data = {"attrs": _options(options, BRIDGE_OPTIONS)}
     attrs: Attributes = [
         ("IFLA_IFNAME", name),
         ("IFLA_ADDRESS", mac),
         ("IFLA_MTU", mtu),
-        ("IFLA_LINKINFO", {"attrs": [("IFLA_INFO_KIND", "bridge"), ("IFLA_INFO_DATA", data)]}),
+        _link_info("bridge", _options(options, BRIDGE_OPTIONS)),
     ]
     return _link(index, attrs, _NEW, up=True)
 
@@ -245,12 +248,11 @@ def new_device(index: int, name: str, mtu: int, namespace: int, kind: str, data:
 
     Interfaces referenced in ``data`` are resolved in the namespace from which the message is sent.
     """
-    info = {"attrs": [("IFLA_INFO_KIND", kind), ("IFLA_INFO_DATA", {"attrs": data})]}
     attrs: Attributes = [
         ("IFLA_IFNAME", name),
         ("IFLA_MTU", mtu),
         ("IFLA_NET_NS_FD", namespace),
-        ("IFLA_LINKINFO", info),
+        _link_info(kind, data),
     ]
     return _link(index, attrs, _NEW, up=False)
 
@@ -266,9 +268,8 @@ def bridge_options(index: int, options: Mapping[str, int]) -> tuple[bytes, ...]:
     messages = []
     for part in (first, last):
         if part:
-            data = {"attrs": _options(part, BRIDGE_OPTIONS)}
-            info = {"attrs": [("IFLA_INFO_KIND", "bridge"), ("IFLA_INFO_DATA", data)]}
-            messages.append(_link(index, [("IFLA_LINKINFO", info)]))
+            info = _link_info("bridge", _options(part, BRIDGE_OPTIONS))
+            messages.append(_link(index, [info]))
     return tuple(messages)
 
 
@@ -364,14 +365,13 @@ def _veth_template() -> Template:
     message["index"] = _number_of(number["index"])
     message["flags"] = _number_of(number["flags"])
     message["change"] = _IFF_UP
-    data = {"attrs": [("VETH_INFO_PEER", peer)]}
     message["attrs"] = [
         ("IFLA_IFNAME", _VETH_NAMES[0]),
         ("IFLA_ADDRESS", mac.hex(":")),
         ("IFLA_MTU", _number_of(number["mtu"])),
         ("IFLA_MASTER", _number_of(number["master"])),
         *_ONE_QUEUE,
-        ("IFLA_LINKINFO", {"attrs": [("IFLA_INFO_KIND", "veth"), ("IFLA_INFO_DATA", data)]}),
+        _link_info("veth", [("VETH_INFO_PEER", peer)]),
     ]
     image = encode(message, RTM_NEWLINK, _NEW)
     name, peer_name = (name_field(sentinel) for sentinel in _VETH_NAMES)

@@ -63,13 +63,12 @@ class KernelBridgeVlan(KernelBridge):
     def _set_options(self, options: Mapping[str, int]) -> None:
         mode = layers.vlan_snooping(INTERFACE_INDEX, on=self._has_own_state)
         what = f"set the snooping options of {self.name}"
+        self._asking.request((mode,), what)
         if not self._has_own_state:
-            self._asking.request((mode,), what)
             super()._set_options(options)
             return
         own = {name: value for name, value in options.items() if name in layers.VLAN_OPTIONS}
         shared = {name: value for name, value in options.items() if name not in own}
-        self._asking.request((mode,), what)
         super()._set_options({**shared, "mcast_snooping": 1, "mcast_querier": 0})
         self._asking.request((layers.vlan_options(INTERFACE_INDEX, self._vlan, own),), what)
 
