@@ -64,16 +64,15 @@ def find_reduced_traffic(
     if counts_hosts:
         reductions += find_lost_participants(fix, fault, deleted_hosts(variant))
     for item in reductions:
-        where = variant.where(("traffic", item.name), key=True)
         reason = (
             f"the fix {fix.variant} lowers the {item.quantity} of {item.name} from {item.in_fault:g} to "
             f"{item.in_fix:g}, so it may only avoid the fault {fault.variant}; keep the traffic of the "
             "fault, or accept this warning if your application will make the same change"
         )
-        finding = AssumptionCode.REDUCED_TRAFFIC.assumption(
-            file=str(where.file),
-            line=where.line,
-            reason=reason,
+        finding = variant.assumption_at(
+            ("traffic", item.name),
+            AssumptionCode.REDUCED_TRAFFIC,
+            reason,
             fix=fix.variant,
             traffic=item.name,
             quantity=item.quantity,

@@ -31,7 +31,6 @@ from .outages import describe_outages
 from .symptoms import find_remaining_symptoms
 from .variations import Variations
 lazy from . import clusters
-lazy from .clusters import find_built_in_differences, may_end_early
 
 _MAX_PREVIEW_HOSTS = 100
 """The size of the largest network that is simulated for the sake of its warnings alone."""
@@ -86,7 +85,7 @@ def _unexpected_events(variant: LoadedVariant, history: History) -> Iterator[Ass
 
 def _built_in_differences(variant: LoadedVariant, outcome: Outcome, history: History) -> Iterator[Assumption]:
     if has_cluster(history.plan):
-        yield from find_built_in_differences(variant, history, outcome.assumptions)
+        yield from clusters.find_built_in_differences(variant, history, outcome.assumptions)
 
 
 def with_completed_review(outcome: Outcome, fix: LoadedVariant, run: Callable[[Plan], Outcome]) -> Outcome:
@@ -162,7 +161,7 @@ def preview(variant: LoadedVariant, plan: Plan) -> Review:
     has_recovery = any(isinstance(expectation, ExpectHeal) for expectation in plan.expectations)
     is_suspect = (has_recovery and not variant.faults) or may_expire_later(variant, plan)
     if not is_suspect and _claims_working_cluster(variant, plan):
-        is_suspect = may_end_early(plan)
+        is_suspect = clusters.may_end_early(plan)
     if is_suspect and len(plan.hosts) <= _MAX_PREVIEW_HOSTS:
         prediction = predict_or_interrupt(plan)
         if prediction.outcome.status is Status.PASSED:

@@ -209,10 +209,10 @@ def find_unexpected_stalls(variant: LoadedVariant, history: History) -> Iterator
                 f"the ring stalls: {describe_pause(worst)}; no expectation states this; add "
                 f'"longest_pause" to an expectation about {cluster.name} that covers this time'
             )
-            where = variant.where(("traffic", cluster.name), key=True)
             nodes = " ".join(dict.fromkeys(pause.node for pause in stalls))
-            yield AssumptionCode.UNEXPECTED_STALL.assumption(
-                file=str(where.file), line=where.line, reason=reason, traffic=cluster.name, nodes=nodes
+            loc = ("traffic", cluster.name)
+            yield variant.assumption_at(
+                loc, AssumptionCode.UNEXPECTED_STALL, reason, traffic=cluster.name, nodes=nodes
             )
 
 
@@ -319,16 +319,15 @@ def find_unchecked_states(variant: LoadedVariant, history: History) -> Iterator[
         if written.since is None or requires_disturbance(check):
             continue
         if (at_s := _first_unchecked_difference_s(history, check)) is not None:
-            where = variant.where(("expect", index, "since"), key=True)
             reason = (
                 f"the state is checked only at {format_time(check.at_s)}, and differed at "
                 f'{format_time(at_s)}; to require it throughout, use "from" and "until"; to allow the '
                 'difference, move the state to an expectation without "since"'
             )
-            yield AssumptionCode.UNCHECKED_STATE.assumption(
-                file=str(where.file),
-                line=where.line,
-                reason=reason,
+            yield variant.assumption_at(
+                ("expect", index, "since"),
+                AssumptionCode.UNCHECKED_STATE,
+                reason,
                 traffic=written.cluster,
                 at=format_time(check.at_s),
             )

@@ -162,9 +162,9 @@ def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterato
             f"{phrases.listed(nodes)} {verb} be fenced ({max(fenced, key=severity).text}); no expectation "
             f'states this{limit}; repair it, or add "fenced" to an expectation about {cluster.name}'
         )
-        where = variant.where(("traffic", cluster.name, "fencing"), key=True)
-        yield AssumptionCode.UNEXPECTED_FENCING.assumption(
-            file=str(where.file), line=where.line, reason=reason, traffic=cluster.name, nodes=" ".join(nodes)
+        loc = ("traffic", cluster.name, "fencing")
+        yield variant.assumption_at(
+            loc, AssumptionCode.UNEXPECTED_FENCING, reason, traffic=cluster.name, nodes=" ".join(nodes)
         )
 
 

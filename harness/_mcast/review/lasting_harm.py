@@ -118,11 +118,10 @@ def _report(variant: LoadedVariant, harms: list[Harm], duration_s: float, until_
     if first.onset.since_s + TOLERANCE_S >= duration_s:
         period += f", after the run has ended at {format_time(duration_s)}"
         remedy = f'set "duration: {until_s:.0f}s" and {remedy}'
-    where = variant.where(("traffic", first.traffic), key=True)
-    return AssumptionCode.LASTING_HARM.assumption(
-        file=str(where.file),
-        line=where.line,
-        reason=f"{problem} {period}, and no expectation states this; repair it, or {remedy}",
+    return variant.assumption_at(
+        ("traffic", first.traffic),
+        AssumptionCode.LASTING_HARM,
+        f"{problem} {period}, and no expectation states this; repair it, or {remedy}",
         traffic=first.traffic,
         harm=first.kind.value,
         nodes=" ".join(nodes),

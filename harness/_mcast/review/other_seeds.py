@@ -122,10 +122,8 @@ def _report(plan: Plan, seed: int, passed: Verdict, failed: Verdict) -> Assumpti
 
 def random_outcome(plan: Plan, verdict: Verdict, reason: str, cause: str) -> Assumption:
     """Return the assumption that a repetition of a run reverses a verdict."""
-    where, names = (
-        verdict.expectation.where,
-        checked_traffic(replace(plan, expectations=(verdict.expectation,))),
-    )
+    where = verdict.expectation.where
+    names = checked_traffic(replace(plan, expectations=(verdict.expectation,)))
     traffic = {"traffic": min(names)} if names else {}
     return AssumptionCode.RANDOM_OUTCOME.assumption(
         file=str(where.file), line=where.line, reason=reason, cause=cause, **traffic
