@@ -15,9 +15,10 @@ from ..testing.fixture import Lab, open_lab
 from .host_errors import may_skip, with_pytest_remedy
 from .lab_cases import Case, first_backend
 from .lab_options import HOST_CONTROL, PCAP, reject_options, salt_of, shared_paths
-from .lab_results import attach, folder_name, labs_folder, recorder_of
+from .lab_results import attach, folder_name, recorder_of
 from .open_labs import open_labs_of, replay_command
 from .progress import show_progress
+from .runner import labs_folder
 from .shared import CASE_FIXTURE, FIXTURE, tell
 
 _LAB_OPTIONS = ("delays", "shared", "output_limit")

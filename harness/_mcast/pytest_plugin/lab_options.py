@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from .lab_results import folder_name, id_of, labs_folder
+from .lab_results import folder_name, id_of
+from .runner import labs_folder
 from .shared import IS_CALLED_KEY, selected_backends, tell
 
 HOST_CONTROL = "--harness-allow-host-control"

@@ -20,8 +20,7 @@ from ..errors import HostError, ScenarioError
 from ..reporting.results import Result, load_test_result, result_from_data, save_test_result
 from ..reporting.text.assumptions import from_data
 from ..text import count
-from .runner import runs_folder
-from .shard_key import PART_KEY
+from .runner import labs_folder
 from .shared import ASSUMPTIONS, controls_lab
 
 _ATTRIBUTE = "harness_run"
@@ -177,12 +176,6 @@ def attached_result(report: pytest.TestReport) -> tuple[Result, Path | None] | N
     if (data := getattr(report, _ATTRIBUTE, None)) is None:
         return None
     return result_from_data(data["result"]), Path(data["folder"]) if data["folder"] else None
-
-
-def labs_folder(config: pytest.Config) -> Path:
-    """Return the ``folder`` argument for the labs of tests. Each shard has a separate folder."""
-    shard = config.stash.get(PART_KEY, None)
-    return runs_folder(config) if shard is None else shard.folder
 
 
 def id_of(item: pytest.Item) -> str:

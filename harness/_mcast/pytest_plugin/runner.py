@@ -31,6 +31,12 @@ def runs_folder(config: pytest.Config) -> Path:
     return given or config.invocation_params.dir / DEFAULT_PARENT
 
 
+def labs_folder(config: pytest.Config) -> Path:
+    """Return the parent of the run folders of scenarios and tests. Each shard has a separate folder."""
+    shard = config.stash.get(PART_KEY, None)
+    return runs_folder(config) if shard is None else shard.folder
+
+
 class Runner:
     """Tracks the scenario runs of a pytest session by item ID.
 
@@ -39,24 +45,23 @@ class Runner:
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
-        part = config.stash.get(PART_KEY, None)
-        self.parent = runs_folder(config) if part is None else part.folder
+        self.parent = labs_folder(config)
         file: Path | None = config.getoption("--harness-durations")
-        self._measured = DurationRecorder(file) if file is not None and part is None else None
+        self._measured = DurationRecorder(file) if file is not None and PART_KEY not in config.stash else None
         """The run durations measured in this session, or None in a sharded session.
 
         A shard reads stored durations but never updates them, so that all shards compute the same partition.
         """
         self.problem = ""
         """The reason why the measured run durations could not be saved, or an empty string."""
-        self._jobs: int | None = config.getoption("--harness-jobs")
+        jobs: int | None = config.getoption("--harness-jobs")
         worker: dict[str, Any] | None = getattr(config, "workerinput", None)
         if worker is not None:
             # The xdist workers share this host, and each has a separate pool.
-            self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
+            jobs = max(1, (jobs or slot_count()) // int(worker["workercount"]))
         strict, alternatives = map(config.getoption, ("--harness-strict", "--harness-alternatives"))
         audit = Audit(strict=strict, alternatives=alternatives)
-        self._runs = Runs(jobs=self._jobs, listen=self._show_preparation, audit=audit)
+        self._runs = Runs(jobs=jobs, listen=self._show_preparation, audit=audit)
         self._keys: dict[str, str] = {}
         """Maps each pytest item ID to the key under which its run was submitted."""
         self._count = 0
