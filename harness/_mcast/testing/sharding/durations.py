@@ -163,8 +163,6 @@ def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, f
 
     Newly measured runs are kept first, followed by the longest runs.
     """
-    if len(entries) <= MAX_ENTRIES:
-        return entries
     order = sorted(entries, key=lambda name: (name not in new, -entries[name], name))
     return {name: entries[name] for name in order[:MAX_ENTRIES]}
 
