@@ -1,7 +1,7 @@
 """Write a support case as a regression scenario with one variant for the fault and one for the fix."""
 
 import math
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from _mcast.errors import ExitCode, HarnessError
 from _mcast.output import OutputKind
@@ -109,6 +109,15 @@ def format_scenario(sections: Section, note: str = "") -> str:
     return f"{MARK}\n{comment}{dump_scenario(with_auto_backend(main) | last)}"
 
 
+def with_valid_speed(sections: Section, speeds: Sequence[float], subject: str) -> Section:
+    """Return a scenario at the first speed at which it is valid. Raises NoScenarioError if there is none."""
+    for speed in speeds:
+        scenario = sections | {"speed": speed}
+        if not (problems := validate_text(format_scenario(scenario))):
+            return scenario
+    raise NoScenarioError(f"a lab cannot run this {subject}: {problems[0].message}")
+
+
 def without_empty(entry: Mapping[str, object]) -> Section:
     """Return the keys of an assumption that have a value."""
     return {key: value for key, value in entry.items() if value}
@@ -149,16 +158,13 @@ def _sections(title: str, failing: Forecast, fixed: LoadedVariant, about: str, *
     tree = to_data(failing.variant.tree)
     if isinstance(tree, dict) and "timeline" in tree:
         base["timeline"] = tree["timeline"]
-    for speed in _LAB_SPEEDS:
-        header: dict[str, Data] = {
-            "scenario": f"Regression test: {title}",
-            "source": "mcast diagnose; the symptom was observed",
-        }
-        header |= {"speed": speed, "duration": duration(failing.plan.duration_s)}
-        sections = {**header, **base, "variants": {FAULT: fault, FIX: fix}}
-        if not (problems := validate_text(format_scenario(sections))):
-            return sections
-    raise NoScenarioError(f"a lab cannot run this network: {problems[0].message}")
+    header: Section = {
+        "scenario": f"Regression test: {title}",
+        "source": "mcast diagnose; the symptom was observed",
+        "speed": _LAB_SPEEDS[0],
+        "duration": duration(failing.plan.duration_s),
+    }
+    return with_valid_speed({**header, **base, "variants": {FAULT: fault, FIX: fix}}, _LAB_SPEEDS, "network")
 
 
 def _symptom(failing: Forecast, *, is_stall: bool) -> Data:

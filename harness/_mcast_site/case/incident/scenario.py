@@ -9,10 +9,9 @@ from _mcast.scenario.source import Data
 from _mcast.testing.scenario_check import ScenarioCheck
 from _mcast.testing.scenario_data import BlockList, Section, variant_changes
 from _mcast_site.ingest.load import Site
-from _mcast_site.ingest.valid_draft import validate_text
 from _mcast_site.search.audit.reproduction import lab_speed
 from ..proposals import ChosenFix
-from ..regression import FAULT, FIX, NoScenarioError, format_scenario
+from ..regression import FAULT, FIX, with_valid_speed
 from .remedies import RemedyTrial
 from .runs import ReplayRun, ReplaySetup
 from .variants import ReplayVariant, replay_variants
@@ -32,7 +31,7 @@ def incident_scenario(
     sections = _sections(faulty, fixed, is_for_lab=is_for_lab)
     # A replay in a lab has run in real time, and its scenario repeats that run.
     speed = _REAL_TIME if is_for_lab else lab_speed(fault.setup.network.audited)
-    return _with_valid_speed(sections, speed), _check(fault, faulty.setup)
+    return with_valid_speed(sections, (speed, _REAL_TIME), "replay"), _check(fault, faulty.setup)
 
 
 def _sections(faulty: ReplayVariant, fixed: ReplayVariant | None, *, is_for_lab: bool) -> Section:
@@ -64,20 +63,6 @@ def _changes(faulty: ReplaySetup, fixed: ReplaySetup, *, is_for_lab: bool) -> di
     if added_steps:
         changes["timeline"] = added_steps
     return changes
-
-
-def _with_valid_speed(sections: Section, preferred: float) -> Section:
-    """Return the scenario at the preferred speed or, if it is invalid at that speed, in real time.
-
-    Raises NoScenarioError if it is also invalid in real time.
-    """
-    scenario = sections | {"speed": preferred}
-    problems = validate_text(format_scenario(scenario))
-    if not problems:
-        return scenario
-    if preferred != _REAL_TIME:
-        return _with_valid_speed(sections, _REAL_TIME)
-    raise NoScenarioError(f"a lab cannot run this replay: {problems[0].message}")
 
 
 def _check(fault: ReplayRun, written: ReplaySetup) -> ScenarioCheck:
