@@ -47,7 +47,7 @@ _ESSENTIAL_COMMANDS = (
 """The commands whose output is required before a node can be reported as healthy."""
 _CLUSTER_COMMANDS = ("corosync-", "pvecm", "ha-manager", "pcs", "crm", "cman_tool", "cat /etc/pve/")
 """The commands that hang if the cluster's services are blocked."""
-_SHORT_TESTS = ("short-test", "middle-of-a-run")
+SHORT_TESTS = ("short-test", "middle-of-a-run")
 _TOO_SHORT = "the test was too short to be conclusive"
 _ANY_TEXT = "warnings and errors in the text"
 _NO_STATUS = "the input does not show whether the cluster works"
@@ -175,7 +175,7 @@ def apply_rules(
         sentence = _qualified(sentence, has_lines=bool(lines), unread=len(unread), doubts=doubts)
         if leads := find_leads(facts, scope.unexplained):
             assessment = replace(assessment, next_step=next_check(facts, leads))
-        elif short := next((cause.kind for cause in causes if cause.key in _SHORT_TESTS), None):
+        elif short := next((cause.kind for cause in causes if cause.key in SHORT_TESTS), None):
             step = NextStep(command=short.command, at="on all nodes", tells=short.tells)
             assessment = replace(assessment, next_step=step)
     names = [node.name or node.address(0) for node in facts.traffic.nodes]
@@ -205,7 +205,7 @@ def apply_rules(
 
 def require_health(reading: Reading) -> Reading:
     """Mark a fault-free result as unverified unless the input shows that the cluster works."""
-    is_short = any(cause.key in _SHORT_TESTS for cause in reading.causes)
+    is_short = any(cause.key in SHORT_TESTS for cause in reading.causes)
     if reading.exit_code is not ExitCode.PASSED or shows_health(reading.facts, counts_probes=not is_short):
         return reading
     traffic = reading.assessment.traffic
@@ -253,7 +253,7 @@ def qualify_excerpt(reading: Reading) -> Reading:
     sections = (section for file in reading.material.readings for section in file.sections)
     is_static = all(section.is_configuration or section.name == "keepalived.conf" for section in sections)
     has_nothing_to_check = reading.checked == (_ANY_TEXT,)
-    if reading.exit_code is ExitCode.PASSED and any(cause.key in _SHORT_TESTS for cause in reading.causes):
+    if reading.exit_code is ExitCode.PASSED and any(cause.key in SHORT_TESTS for cause in reading.causes):
         doubt = AssumptionCode.UNEXPLAINED_STATE.assumption(file="multicast", reason=_TOO_SHORT)
         return replace(reading, unexplained=(doubt,))
     strict = require_health(reading)

@@ -51,7 +51,7 @@ from .forecast import (
 )
 from .loss_trace import LossTrace, select_default, trace_losses, trace_probes, with_directions
 from .presentation.content import Reproduction, ReproductionStatus
-from .reading import Reading
+from .reading import SHORT_TESTS, Reading
 from .repair import Repair, find_repair
 
 MODEL = "model"
@@ -435,7 +435,7 @@ def _is_contradicted(reading: Reading, observed: Symptom) -> bool:
 
     A short probe run is not sufficient evidence.
     """
-    is_short = any(cause.key in {"short-test", "middle-of-a-run"} for cause in reading.causes)
+    is_short = any(cause.key in SHORT_TESTS for cause in reading.causes)
     is_observed = bool(observed.views or observed.links or (observed.probes and not is_short))
     return is_observed and not observed.is_faulty and not observed.is_disturbed
 
@@ -451,17 +451,18 @@ def _is_known_risk(result: Simulation, predicted: Forecast, reading: Reading, ba
 
 
 def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reproduction:
-    status, text = (
-        _compare_symptom(predicted, reading, observed)
-        if observed.is_faulty or observed.is_stalled
-        else _compare_without_symptom(predicted, reading, observed)
-    )
-    if (
-        status is ReproductionStatus.NOT_ATTEMPTED
-        and predicted.failure is not None
-        and _unmodelled_cause(reading, observed)
-    ):
-        text += " It predicts a separate failure, which the observations do not confirm."
+    has_symptom = observed.is_faulty or observed.is_stalled
+    if has_symptom and predicted.failure is not None and not _describe_differences(predicted, observed):
+        status = ReproductionStatus.REPRODUCED
+        text = "The model reproduces the symptom from the configuration, with no fault injected."
+    elif (outside := _unmodelled_cause(reading, observed)) is not None:
+        status, text = ReproductionStatus.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
+        if predicted.failure is not None:
+            text += " It predicts a separate failure, which the observations do not confirm."
+    elif has_symptom:
+        status, text = ReproductionStatus.NOT_REPRODUCED, _describe_mismatch(predicted, observed)
+    else:
+        status, text = _compare_without_symptom(predicted, reading, observed)
     return Reproduction(
         status=status,
         text=text,
@@ -471,35 +472,21 @@ def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reprod
     )
 
 
-def _compare_symptom(
-    predicted: Forecast, reading: Reading, observed: Symptom
-) -> tuple[ReproductionStatus, str]:
-    differences = _describe_differences(predicted, observed)
-    if predicted.failure is not None and not differences:
-        return (
-            ReproductionStatus.REPRODUCED,
-            "The model reproduces the symptom from the configuration, with no fault injected.",
-        )
-    if (outside := _unmodelled_cause(reading, observed)) is not None:
-        return ReproductionStatus.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
+def _describe_mismatch(predicted: Forecast, observed: Symptom) -> str:
     if predicted.failure is not None:
-        return (
-            ReproductionStatus.NOT_REPRODUCED,
-            f"The model also fails, but its result differs in {differences}.",
-        )
+        differences = _describe_differences(predicted, observed)
+        return f"The model also fails, but its result differs in {differences}."
     reason = "the fault lies in equipment or settings that the model does not contain"
     if observed.is_past:
         reason = "the cluster has recovered, so the incident needed a trigger or an earlier configuration"
     elif observed.is_only_stalled:
         reason = f"either the stall needs more load than the model sends, or {reason}"
-    return ReproductionStatus.NOT_REPRODUCED, f"The configuration works in the model; {reason}."
+    return f"The configuration works in the model; {reason}."
 
 
 def _compare_without_symptom(
     predicted: Forecast, reading: Reading, observed: Symptom
 ) -> tuple[ReproductionStatus, str]:
-    if (outside := _unmodelled_cause(reading, observed)) is not None:
-        return ReproductionStatus.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
     if observed.is_disturbed and predicted.failure is not None:
         return ReproductionStatus.NOT_REPRODUCED, (
             "The model fails, and the input shows a disturbance, but no loss of members, quorum or links "
