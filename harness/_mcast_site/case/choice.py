@@ -115,10 +115,7 @@ def _with_blocked_needs(selection: Selection, ranking: Ranking) -> Selection:
     if not edits:
         return selection
     text = f"allow {join_names(list(dict.fromkeys(titles)))}, which the same firewall rule blocks"
-    steps = tuple(
-        FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo, persist=edit.lasting)
-        for edit in edits
-    )
+    steps = tuple(FixStep.on_host(edit, text) for edit in edits)
     fix = replace(propose(text, edits).fix, steps=steps)
     completed = ranking.evaluate((*selection.parts, Proposal(fix=fix)))
     return completed if completed.effect.restored > effect.restored else selection
@@ -349,7 +346,7 @@ def _with_starts(fix: CaseFix, needs: SiteNeeds, site: Site) -> CaseFix:
     if not stopped:
         return fix
     edits = [HostCommands(device=node, commands=(START_COROSYNC,)) for node in stopped]
-    steps = [FixStep(device=node, text="start corosync", commands=(START_COROSYNC,)) for node in stopped]
+    steps = [FixStep.on_host(edit, "start corosync") for edit in edits]
     return replace(
         fix,
         text=f"{fix.text}; then start corosync on {describe_nodes(stopped, state.files)}",

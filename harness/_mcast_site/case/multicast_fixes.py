@@ -135,7 +135,7 @@ def _bridge_queriers(state: SiteState, nodes: Collection[str], text: str) -> Ite
     if not edits:
         return
     proposal = propose(f"{text} on {describe_nodes([edit.device for edit in edits], state.files)}", edits)
-    steps = (FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in edits)
+    steps = (FixStep.on_host(edit, text) for edit in edits)
     yield replace(proposal, fix=replace(proposal.fix, steps=tuple(steps)))
 
 

@@ -206,9 +206,7 @@ def _remedy(cause: Cause, on_hosts: Sequence[HostCommands]) -> CaseFix:
     if commands[0] in details:  # The steps list the commands.
         text = summary
     edits: list[SiteEdit] = list(on_hosts)
-    steps = [
-        FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in on_hosts
-    ]
+    steps = [FixStep.on_host(edit, text) for edit in on_hosts]
     if not on_hosts:
         device = next(iter(cause.devices), "")
         edits.append(ManualEdit(device=device, text=text))

@@ -15,7 +15,7 @@ from _mcast.assumptions import Assumption
 from _mcast.errors import ExitCode
 from _mcast.reporting.summary import Summary
 from _mcast.reporting.timeline.spans import MembershipSpan
-from _mcast_site.model.changes import SiteChange
+from _mcast_site.model.changes import HostCommands, SiteChange
 lazy from _mcast.plan.types.model import Plan
 
 _MAX_DEVICES = 8
@@ -276,6 +276,13 @@ class FixStep:
     persist: tuple[str, ...] = ()
     verify: str = ""
     notes: tuple[str, ...] = ()
+
+    @classmethod
+    def on_host(cls, edit: HostCommands, text: str) -> FixStep:
+        """Return the step that runs the commands of an edit."""
+        return cls(
+            device=edit.device, text=text, commands=edit.commands, undo=edit.undo, persist=edit.lasting
+        )
 
 
 class LineKind(StrEnum):
