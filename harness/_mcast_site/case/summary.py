@@ -108,8 +108,7 @@ def _absent_nodes(reading: Reading, observed: Symptom, cause: str) -> str:
     if len(collected) < 2 or not views or observed.is_past or not all(view.members for view in views):
         return ""
     present = collected.union(*(view.members or () for view in views))
-    names = [traffic.name_of(node.nodeid or node.name) for node in traffic.nodes]
-    absent = [name for name in names if name not in present and not _mentions(cause, name)]
+    absent = [name for name in traffic.node_names() if name not in present and not _mentions(cause, name)]
     if not absent:
         return ""
     verbs = "is in no membership and has" if len(absent) == 1 else "are in no membership and have"

@@ -51,7 +51,7 @@ def is_provided(case: FactIndex, item: Provided) -> bool:
     if item is Provided.SECOND_LINK:
         numbers = {str(link.number) for link in case.traffic.links}
         return len(numbers) > 1 or len({link.link for link in case.all(ClusterLink) if link.link}) > 1
-    return _is_known_for(case, _all_nodes(case), _is_from_archive)
+    return _is_known_for(case, case.traffic.node_names(), _is_from_archive)
 
 
 def with_fitting_remedy(cause: Cause, case: FactIndex) -> Cause:
@@ -102,7 +102,7 @@ def _hosts_to_check(cause: Cause, case: FactIndex) -> set[str]:
     at = cause.kind.at
     if hosts and (at.startswith("on the affected ") or at.removeprefix("on ") in hosts):
         return hosts
-    return hosts | _all_nodes(case)
+    return hosts.union(case.traffic.node_names())
 
 
 def _hosts_with_journal(case: FactIndex) -> set[str]:
@@ -149,11 +149,6 @@ def _shows(switch: SwitchEvidence, command: str, port: str) -> bool:
     if command in {"show interfaces", f"show interface {port}"}:
         return has_status and any(is_same_port(counters.port, port) for counters in switch.counters)
     return False
-
-
-def _all_nodes(case: FactIndex) -> set[str]:
-    traffic = case.traffic
-    return {traffic.name_of(node.nodeid or node.name) for node in traffic.nodes}
 
 
 def _is_from_archive(fact: Fact) -> bool:

@@ -130,6 +130,10 @@ class Traffic:
         known = known or next((host for host in hosts if self.node(host) == node), "")
         return known or node.name or next((address for _, address in node.addresses), f"node {node.nodeid}")
 
+    def node_names(self) -> list[str]:
+        """Return the host name that the input uses for each configured node."""
+        return [self.name_of(node.nodeid or node.name) for node in self.nodes]
+
     def link_of(self, address: str) -> int | None:
         """Return the number of the link to which a ring address belongs."""
         pairs = (pair for node in self.nodes for pair in node.addresses)

@@ -210,7 +210,7 @@ def _labelled_ports(case: FactIndex, switch: SwitchEvidence) -> Iterator[UsedPor
         if match_device_name(entry.where, (switch.name,)):
             port = _known_name(entry.interface, labels)
             labels[port] = f"{entry.neighbour} {entry.port}"
-    nodes = [case.traffic.name_of(node.nodeid or node.name) for node in case.traffic.nodes]
+    nodes = case.traffic.node_names()
     for node in nodes or case.timeline.nodes:
         own = {port: label for port, label in labels.items() if node and mentions(label, node)}
         paths = [

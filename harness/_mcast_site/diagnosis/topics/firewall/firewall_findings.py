@@ -370,7 +370,7 @@ def _bridged_drops(
 def _transit_flows(case: FactIndex, setting: KernelSetting) -> Iterator[HostFlow]:
     """Yield the flows between other hosts, or a sample multicast flow if the traffic is unknown."""
     traffic, version = case.traffic, BRIDGE_FILTERS[setting.name]
-    hosts = [traffic.name_of(node.nodeid or node.name) for node in traffic.nodes] or [""]
+    hosts = traffic.node_names() or [""]
     flows = [flow for host in hosts if host != setting.where or not host for flow in host_flows(case, host)]
     if not flows:
         flows = [DEFAULT_FLOWS[Family.IGMP if version == 4 else Family.MLD][Filtered.MULTICAST]]
