@@ -6,7 +6,7 @@ One fault can produce the whole symptom, so a match does not show that the model
 from dataclasses import replace
 
 from _mcast.assumptions import AssumptionCode
-from ..diagnosis.cause_types import Cause, Level
+from ..diagnosis.cause_types import Cause
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.ranking import DAEMON_EXITS
 from .forecast import depends_on_snooping
@@ -60,8 +60,8 @@ def _assumes_unicast(simulation: Simulation) -> bool:
 def _unrepaired_causes(simulation: Simulation, reading: Reading) -> list[Cause]:
     """Return the probable causes that the model's fix does not remove. An exited daemon is an effect."""
     causes = []
-    for cause in reading.assessment.faults:
+    for cause in reading.probable_causes:
         is_repaired = simulation.repair is not None and simulation.repair.removes(cause.key)
-        if cause.kind.level is Level.CAUSE and cause.key not in DAEMON_EXITS and not is_repaired:
+        if cause.key not in DAEMON_EXITS and not is_repaired:
             causes.append(cause)
     return causes

@@ -17,6 +17,7 @@ from ..model.algorithms import group_by
 from .cause_types import Cause
 from .diagnose import diagnose, first_finding
 from .fact_index import FactIndex, ProbePair
+from .findings import facts_of_pairs
 from .topics.multicast.delivery_findings import describe_slow_multicast
 
 
@@ -44,7 +45,7 @@ def conclusion(
 
 def _loss_line(pairs: Sequence[ProbePair], causes: tuple[Cause, ...]) -> str:
     text = f"{join_names(pair.peer for pair in pairs)}: {_losses(pairs)}{_loss_timing(pairs[0])}"
-    return f"{text}. {_describe_cause(causes, [fact for pair in pairs for fact in pair.facts])}"
+    return f"{text}. {_describe_cause(causes, facts_of_pairs(pairs))}"
 
 
 def _losses(pairs: Sequence[ProbePair]) -> str:
@@ -117,7 +118,7 @@ def _no_loss_line(pairs: Sequence[ProbePair], causes: tuple[Cause, ...]) -> str:
     lasted_s = max((pair.multicast.duration_s or 0.0 for pair in pairs), default=0.0)
     during = f" in {lasted_s:.0f} s" if lasted_s >= 1 else ""
     text = f"{join_names(pair.peer for pair in pairs)}: {_losses(pairs)}{during}"
-    concerned = [fact for pair in pairs for fact in pair.facts]
+    concerned = facts_of_pairs(pairs)
     for cause in causes:
         if cause.key == "duplicates" and any(fact in concerned for fact in cause.supports[0].facts):
             text += f", but {first_finding(cause)}"

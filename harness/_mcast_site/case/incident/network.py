@@ -15,7 +15,7 @@ from _mcast_site.ingest.load import Site
 from _mcast_site.model.names import match_device_name, match_port_name
 from _mcast_site.replica.lab_corosync import LabCorosync
 from _mcast_site.search.audit.returns import blocking_ports
-from ..forecast import node_name
+from ..forecast import node_names
 
 
 class ReplayNetwork:
@@ -28,10 +28,8 @@ class ReplayNetwork:
         self.wires = self.inventory.wires()
         self.site = site
         self._traffic = traffic
-        self._nodes: dict[str, str] = {}
-        for name in self.cluster.hosts:
-            address = str(audited.plan.host(name).address)
-            self._nodes[node_name(traffic, name, address)] = name
+        names = node_names(audited.plan, traffic)
+        self._nodes = {names[host]: host for host in self.cluster.hosts}
 
     @property
     def corosync(self) -> LabCorosync:

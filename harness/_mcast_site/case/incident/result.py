@@ -134,7 +134,7 @@ def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactInd
         omissions = decide((), (*find_omissions(chosen, site, facts), *other_version), context).doubts
     if chosen is not None and script.trigger.origin == LOGGED:
         fix = _fix(chosen, fault, site, omissions)
-    elif chosen is not None and not differences:
+    elif chosen is not None:
         notes = tuple(filter(None, (chosen.drawback, _INFERRED)))
         precaution = _fix(chosen, fault, site, omissions)
         precaution = replace(precaution, is_verified=False, tested_in=MODEL, notes=notes)

@@ -10,7 +10,7 @@ from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.snooping import Family, QuerierSeen, Snooping
 from _mcast_site.facts.switch_state import SwitchEventKind
 from _mcast_site.facts.triggers import Trigger, TriggerKind
-from _mcast_site.model.devices import Device, State
+from _mcast_site.model.devices import Device
 from _mcast_site.model.names import match_device_name
 from ..cluster_ports import ClusterPorts
 from ..fact_index import FactIndex
@@ -127,7 +127,7 @@ def _sends_queries(device: Device, vlan: int | None, family: Family) -> bool:
         if is_querier and vlan in {None, interface.vlan}:
             return True
     feature = device.mld.querier if family is Family.MLD else device.querier
-    return feature.in_vlan(vlan).state in {State.ENABLED, State.DEFAULT_ENABLED}
+    return bool(feature.in_vlan(vlan).state.is_on)
 
 
 def _uplink_outages(

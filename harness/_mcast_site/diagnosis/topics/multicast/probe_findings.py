@@ -347,14 +347,16 @@ def find_outage_in_single_report(case: FactIndex) -> RuleFinding | None:
     return make_finding(f"{node} lost multicast from all other nodes", facts_of_pairs(case.failing))
 
 
+def _stopped_pairs(case: FactIndex) -> list[ProbePair]:
+    return [pair for pair in case.pairs_with_outage if pair.shape in {LossShape.STOPPED, LossShape.SOME_LOST}]
+
+
 def find_stop_on_one_node(case: FactIndex) -> RuleFinding | None:
     """Detect that several nodes reported probe statistics, and multicast stopped at only one of them.
 
     A node that never received multicast does not show that other memberships have survived.
     """
-    pairs = [
-        pair for pair in case.only_multicast_lost(LossShape.STOPPED, LossShape.SOME_LOST) if pair.has_outage
-    ]
+    pairs = _stopped_pairs(case)
     at = {pair.node for pair in pairs}
     receivers = {pair.node for pair in case.pairs if pair.shape is not LossShape.NEVER}
     if len(at) != 1 or len(receivers) < 2:
@@ -364,9 +366,7 @@ def find_stop_on_one_node(case: FactIndex) -> RuleFinding | None:
 
 def find_stop_despite_querier(case: FactIndex) -> RuleFinding | None:
     """Detect that multicast stopped although a querier is present."""
-    pairs = [
-        pair for pair in case.only_multicast_lost(LossShape.STOPPED, LossShape.SOME_LOST) if pair.has_outage
-    ]
+    pairs = _stopped_pairs(case)
     if not case.queriers or not pairs:
         return None
     queriers = join_names(querier.address for querier in case.queriers)
