@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from _mcast.net.protocols.link_aggregation import (
     FAST_INTERVAL_S,
     FAST_TIMEOUT_S,
+    LACP_TICK_S,
     LONGEST_TICK,
     RETRY_S,
-    SHORT_RETRY_S,
     SLOW_INTERVAL_S,
 )
 from .resolve.device_names import is_cable
@@ -57,16 +57,21 @@ def phase_delay_s(seed: int) -> float:
     return (seed - 1) % PHASES * SLOW_INTERVAL_S / PHASES
 
 
-def can_miss_lacpdu(silent_s: float, deaf_rates: Sequence[bool], *, are_both_fast: bool) -> bool:
-    """Return whether, in some phase, a silence ends just after the last LACPDUs for one slow interval.
+def longest_lacpdu_wait_s(silent_s: float, deaf_rates: Sequence[bool], *, are_both_fast: bool) -> float:
+    """Return the wait for an LACPDU in the phase in which a silence ends just after both ends have sent one.
 
-    ``deaf_rates`` specifies for each end that has received nothing whether it uses the fast rate.
+    Return 0 if no phase has that coincidence at the slow rate. ``deaf_rates`` specifies for each end that has
+    received nothing whether it uses the fast rate.
     """
     if all(deaf_rates) and not are_both_fast:
-        return False  # the other end never expires, and keeps sending every second
+        return 0.0  # the other end never expires, and keeps sending every second
     interval_s = FAST_INTERVAL_S if are_both_fast else SLOW_INTERVAL_S
-    earliest_s, latest_s = 2 * interval_s + FAST_TIMEOUT_S, 3 * interval_s + FAST_TIMEOUT_S
-    if are_both_fast and len(deaf_rates) == 1:  # the other end expires in turn, and then retries
-        earliest_s, latest_s = earliest_s + SHORT_RETRY_S, latest_s + RETRY_S
+    # An end gives up 2 to 3 intervals after the start of the silence, plus the time for which it retries.
+    earliest_s, latest_s = 2 * interval_s + FAST_TIMEOUT_S + LACP_TICK_S, 3 * interval_s + FAST_TIMEOUT_S
+    wait_s = SLOW_INTERVAL_S
+    if are_both_fast and len(deaf_rates) == 1:  # after each slow LACPDU, the other end sends every second
+        burst_s = RETRY_S - FAST_INTERVAL_S
+        earliest_s, latest_s, wait_s = earliest_s + burst_s, latest_s + RETRY_S, wait_s - burst_s
     periods = (silent_s - earliest_s) // SLOW_INTERVAL_S
-    return periods >= 0 and silent_s <= (latest_s + periods * SLOW_INTERVAL_S) * LONGEST_TICK
+    can_coincide = periods >= 0 and silent_s <= (latest_s + periods * SLOW_INTERVAL_S) * LONGEST_TICK
+    return wait_s * LONGEST_TICK if can_coincide else 0.0

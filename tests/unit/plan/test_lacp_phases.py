@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.plan.lacp_phases import can_miss_lacpdu
+from _mcast.plan.lacp_phases import longest_lacpdu_wait_s
 
 FAST, SLOW = True, False
 
@@ -10,25 +10,24 @@ FAST, SLOW = True, False
 @pytest.mark.parametrize(
     ("silent_s", "deaf_rates", "are_both_fast", "expected"),
     [
-        (60, [SLOW, SLOW], False, False),
-        (64, [SLOW, SLOW], False, True),
-        (92, [SLOW, SLOW], False, True),
-        (500, [SLOW, SLOW], False, True),
-        (10, [FAST, SLOW], False, False),
-        (80, [FAST, SLOW], False, True),
-        (80, [SLOW], False, True),
-        (80, [FAST], False, False),
-        (4, [FAST, FAST], True, False),
-        (6, [FAST, FAST], True, True),
-        (20, [FAST, FAST], True, False),
-        (38, [FAST, FAST], True, True),
-        (60, [FAST, FAST], True, False),
-        (6, [FAST], True, False),
-        (12, [FAST], True, True),
-        (20, [FAST], True, False),
+        (60, [SLOW, SLOW], False, 0),
+        (64, [SLOW, SLOW], False, 33),
+        (92, [SLOW, SLOW], False, 33),
+        (500, [SLOW, SLOW], False, 33),
+        (10, [FAST, SLOW], False, 0),
+        (80, [FAST, SLOW], False, 33),
+        (80, [SLOW], False, 33),
+        (80, [FAST], False, 0),
+        (5, [FAST, FAST], True, 0),
+        (6, [FAST, FAST], True, 33),
+        (20, [FAST, FAST], True, 0),
+        (38, [FAST, FAST], True, 33),
+        (60, [FAST, FAST], True, 0),
+        (6, [FAST], True, 0),
+        (10, [FAST], True, 0),
+        (12, [FAST], True, 27.5),
+        (20, [FAST], True, 0),
     ],
 )
-def test_lacpdu_can_be_missed_only_if_both_ends_can_have_slowed_down(
-    silent_s, deaf_rates, are_both_fast, expected
-):
-    assert can_miss_lacpdu(silent_s, deaf_rates, are_both_fast=are_both_fast) is expected
+def test_wait_is_long_only_if_both_ends_can_have_slowed_down(silent_s, deaf_rates, are_both_fast, expected):
+    assert longest_lacpdu_wait_s(silent_s, deaf_rates, are_both_fast=are_both_fast) == pytest.approx(expected)

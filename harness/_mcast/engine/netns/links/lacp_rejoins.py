@@ -7,9 +7,9 @@ before the repair, the lab drops the link's LACPDUs for one more interval.
 from collections.abc import Callable, Collection
 from functools import partial
 
-from _mcast.net.protocols.link_aggregation import LACP_TICK_S, LONGEST_TICK, SLOW_INTERVAL_S
+from _mcast.net.protocols.link_aggregation import LACP_TICK_S
 from _mcast.net.sockets.loop import Loop
-from _mcast.plan.lacp_phases import LacpLink, can_miss_lacpdu
+from _mcast.plan.lacp_phases import LacpLink, longest_lacpdu_wait_s
 from _mcast.plan.types.model import End
 from .lacp_timeouts import LastLacpdus
 
@@ -39,8 +39,8 @@ class LateRejoins:
         if not ends or not rates or changes != earlier_changes:
             return
         deaf_rates = [rates[1 - link.index(end)] for end in ends]
-        if can_miss_lacpdu(now_s - since_s, deaf_rates, are_both_fast=all(rates)):
-            self._due_s[link] = now_s + SLOW_INTERVAL_S * LONGEST_TICK
+        if wait_s := longest_lacpdu_wait_s(now_s - since_s, deaf_rates, are_both_fast=all(rates)):
+            self._due_s[link] = now_s + wait_s
             self._set_late(link, True)
             self._check(link, changes)
 

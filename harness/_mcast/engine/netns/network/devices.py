@@ -60,7 +60,7 @@ _FIRST_QUERY_TIMEOUT_S = 0.1
 
 The bridge sends that query on the next kernel tick.
 """
-_LATE_REJOIN = "a repaired LACP member has just missed an LACPDU, so it rejoins only after about 35 s"
+_LATE_REJOIN = "a repaired LACP member has just missed an LACPDU, so it rejoins only after 27 to 34 s"
 
 
 class Devices:
