@@ -3,7 +3,7 @@
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
-from multicast_harness import open_lab, run_scenario
+from multicast_harness import LabFailure, open_lab, run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 
@@ -81,3 +81,98 @@ def test_one_way_silence_at_the_slow_rate_meets_the_longest_timeout(tmp_path):
 def test_other_seeds_meet_other_phases(tmp_path):
     first, second = (timeout_s(tmp_path, FROM_COMMANDS, "a.e1", 5, seed) for seed in (2, 6))
     assert abs(first - second) == pytest.approx(15, abs=2)
+
+
+def silence_and_restore(lab, members, silent_s):
+    lab.do(join={"node": "a", "stream": "feed"})
+    lab.start_traffic()
+    lab.sleep(10)
+    for member in members:
+        lab.do(silence={"between": [member, "sw"]})
+    lab.sleep(silent_s)
+    for member in members:
+        lab.do(restore={"between": [member, "sw"]})
+
+
+@pytest.mark.parametrize(
+    ("host", "members", "silent_s"),
+    [
+        pytest.param(FROM_COMMANDS, ("a.e1", "a.e2"), 120, id="linux", marks=pytest.mark.release),
+        pytest.param(FROM_COMMANDS, ("a.e1", "a.e2"), 80, id="linux-before-the-longest-timeout"),
+        pytest.param(DESCRIBED, ("a.eno1", "a.eno2"), 80, id="bond", marks=pytest.mark.release),
+    ],
+)
+def test_python_test_meets_the_latest_rejoin_by_default(tmp_path, host, members, silent_s):
+    with open_lab(write(tmp_path, host), backend="virtual", folder=tmp_path) as lab:
+        silence_and_restore(lab, members, silent_s)
+        repaired_s = lab.now
+        lab.sleep(60)
+        with pytest.raises(LabFailure, match="failed"):
+            lab.expect(deliver="feed", since=repaired_s, after=32, result="all")
+        with pytest.raises(LabFailure, match="failed"):
+            lab.expect(deliver="feed", since=repaired_s, until=1, result="all")
+        lab.expect(deliver="feed", since=repaired_s, after=38, result="all")
+
+
+@pytest.mark.release
+def test_repaired_member_loses_nothing_beside_a_working_member(tmp_path):
+    for member in ("a.e1", "a.e2"):
+        with open_lab(write(tmp_path), backend="virtual", folder=tmp_path) as lab:
+            silence_and_restore(lab, (member,), 70)
+            lab.expect(deliver="feed", until=25, result="all")
+
+
+@pytest.mark.release
+def test_restarted_link_rejoins_without_waiting_for_the_slow_interval(tmp_path):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path) as lab:
+        silence_and_restore(lab, ("a.e1", "a.e2"), 120)
+        for state in ("down", "up"):
+            lab.sleep(1)
+            lab.nodes["a"].run("ip", "link", "set", "e1", state)
+        lab.expect(deliver="feed", after=6, until=20, result="all")
+
+
+DIRECT = """\
+scenario: Two bonds without a switch
+duration: 200s
+network:
+  nodes:
+    a:
+      nics: {{e1: {{on: b.e1, address: 10.1.0.1/24}}, e2: {{on: b.e2}}}}
+      linux: {{managed: off, commands: [{commands}, ip address add 10.1.0.1/24 dev bond0]}}
+    b:
+      nics: {{e1: {{on: a.e1, address: 10.1.0.2/24}}, e2: {{on: a.e2}}}}
+      linux: {{managed: off, commands: [{commands}, ip address add 10.1.0.2/24 dev bond0]}}
+"""
+
+
+def write_direct(tmp_path, rate):
+    commands = [f"ip link add name bond0 up type bond miimon 100 mode 4 lacp_rate {rate}"]
+    commands += [f"ip link set {name} master bond0" for name in ("e1", "e2")]
+    file = tmp_path / "direct.scenario.yaml"
+    file.write_text(DIRECT.format(commands=", ".join(commands)))
+    return file
+
+
+def seconds_until(lab, *, is_used, within):
+    """Return the time after which the bond of node a starts or stops to use its first member."""
+    began_s = lab.now
+
+    def uses_member():
+        state = lab.nodes["a"].run("ip", "-d", "link", "show", "e1").stdout
+        return "distributing" in state.partition("ad_partner")[0]
+
+    lab.wait_until(lambda: uses_member() is is_used, within=within, every=0.5)
+    return lab.now - began_s
+
+
+def test_direct_cable_meets_the_longest_outage_and_the_latest_rejoin(tmp_path):
+    with open_lab(write_direct(tmp_path, "fast"), backend="virtual", folder=tmp_path) as lab:
+        lab.sleep(5)
+        silenced_s = lab.now
+        lab.do(silence={"from": "a.e1", "to": "b.e1"})
+        # The two bonds start at the same time. In that phase, the outage would last about 6 s.
+        assert seconds_until(lab, is_used=False, within=11) > 8.5
+        lab.sleep(silenced_s + 11 - lab.now)
+        lab.do(restore={"from": "a.e1", "to": "b.e1"})
+        assert seconds_until(lab, is_used=True, within=32) > 27

@@ -24,8 +24,8 @@ from ..linux.namespaces import inside
 from ..linux.offload import compute_checksums
 from .fabric import Fabric
 from .filters import InstalledTables, filter_tables
-from .lacp_rejoins import LateRejoins
-from .lacp_timeouts import LastLacpdus
+from .lacp_silences import LacpSilences
+from .last_lacpdus import LastLacpdus
 from .losses import Losses, can_log_drops, drop_oversized, drop_tagged, loss_rules, require_silent_drops
 from .relay import Relay, member_ends
 
@@ -67,7 +67,7 @@ class ImpairedLinks:
         self._install_filters()
         self._limit_hosts()
         self._lacpdus = LastLacpdus(loop)
-        self._rejoins = LateRejoins(loop, self._lacpdus, self._set_late)
+        self._silences = LacpSilences(loop, self._lacpdus, fabric.bundles, self._set_losses)
         self._lacp_links: dict[End, LacpLink] = {}
         if observed or any(end.is_silent for end in plan.impaired_ever):  # a test can add any step
             for link in (*self._planned_lacp_links(), *unplanned_lacp_links(plan)):
@@ -94,19 +94,12 @@ class ImpairedLinks:
         changed = {impaired.end: impaired for impaired in interfaces if impaired.end in self._lacp_links}
         for link in dict.fromkeys(self._lacp_links[end] for end in changed):
             current = (changed.get(end) or self._active.get(end) for end in link)
-            silent = [impaired.end for impaired in current if impaired and impaired.is_silent]
-            for end in silent:
-                self._lacpdus.repeat(end, is_one_way=len(silent) == 1)
-            if self._is_observed:  # the review varies the rejoins of any other run
-                self._rejoins.follow(link, silent)
+            if silent := [impaired.end for impaired in current if impaired and impaired.is_silent]:
+                self._silences.begin(link, silent)
+            else:  # the review varies the rejoins of a run without programs
+                self._silences.end(link, delays_rejoin=self._is_observed)
         for impaired in interfaces:
             self._set_interface(impaired)
-
-    def _set_late(self, link: LacpLink, is_late: bool) -> None:
-        late_members = self._fabric.bundles.late_members
-        for end in link:
-            (late_members.add if is_late else late_members.discard)((end.device, end.port))
-            self._set_interface(self._active.get(end) or ImpairedEnd(end=end, impairments=()))
 
     def _prepare_interfaces(self, impaired: ImpairedEnd) -> Iterator[ImpairedEnd]:
         """Apply the member states of a link end, and yield the impairments of each of its interfaces."""
@@ -142,10 +135,13 @@ class ImpairedLinks:
 
     def _set_interface(self, impaired: ImpairedEnd) -> None:
         self._active[impaired.end] = impaired
-        is_late = (impaired.end.device, impaired.end.port) in self._fabric.bundles.late_members
-        self._losses_of(impaired.end).set(impaired.impairments, drops_lacpdus=is_late)
+        self._set_losses(impaired.end)
         self.relay.impair(impaired.end, impaired.impairments)
         self._disable_offload(impaired)
+
+    def _set_losses(self, end: End) -> None:
+        impairments = self._active[end].impairments if end in self._active else ()
+        self._losses_of(end).set(impairments, self._silences.drops.get(end))
 
     def reconfigure(self, plan: Plan) -> None:
         """Apply the filters and MTUs of a plan that differs from the current one only in its settings."""
@@ -166,7 +162,7 @@ class ImpairedLinks:
         for end in [end for end in self._losses if end.device in interfaces]:
             self._losses.pop(end).close()
             if end in self._active:
-                self._losses_of(end).set(self._active[end].impairments)
+                self._set_losses(end)
                 self._disable_offload(self._active[end])
 
     def _install_filters(self) -> None:
@@ -283,6 +279,7 @@ class ImpairedLinks:
     def close(self) -> None:
         """Close all sockets. The remaining resources are removed together with the network namespaces."""
         self.relay.close()
+        self._silences.drops.clear()  # its timers then change nothing
         self._lacpdus.close()
         self._filters.close()
         for losses in self._losses.values():

@@ -16,7 +16,6 @@ import socket
 from collections.abc import Iterable
 
 from _mcast.net.protocols.fragments import MTU_MARGIN
-from _mcast.net.wire.ethernet import ETHERTYPE_SLOW_PROTOCOLS
 from _mcast.plan.types.impairment import FrameKind, Impairment
 from ..linux.drop_log import LOG_DROP
 from ..linux.error_hints import EGRESS_HOOK, FORWARDING
@@ -58,7 +57,6 @@ _DROPPED: Rule = (verdict(DROP),)
 _SILENTLY_DROPPED: Rule = send_by(_UNUSED_INDEX)
 _TAGGED: Rule = (payload((12, 2), base=Base.LINK), compare(b"\x81\x00"))
 """Matches the EtherType of IEEE 802.1Q. nftables also sees a tag that the kernel keeps outside the frame."""
-_LACPDU: Rule = (payload((12, 2), base=Base.LINK), compare(ETHERTYPE_SLOW_PROTOCOLS.to_bytes(2)))
 
 _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
     FrameKind.ALL: ((),),
@@ -173,11 +171,11 @@ class Losses:
         self._is_there = False
         self._socket = NetlinkSocket(NETLINK_NETFILTER, namespace=namespace)
 
-    def set(self, impairments: Iterable[Impairment], *, drops_lacpdus: bool = False) -> None:
-        """Replace the interface's packet loss rules in one transaction."""
+    def set(self, impairments: Iterable[Impairment], match: Rule | None = None) -> None:
+        """Replace the interface's loss rules in one transaction. They also drop the frames of ``match``."""
         rules = [rule for impairment in impairments for rule in loss_rules(impairment, self._lost)]
-        if drops_lacpdus:
-            rules.append((*_LACPDU, *self._lost))
+        if match is not None:
+            rules.append((*match, *self._lost))
         messages = [*destroy_table(NFPROTO_NETDEV, self._table)] if self._is_there else []
         if rules:
             messages += egress_table(self._table, self._device, rules, owned=True)

@@ -1,8 +1,4 @@
-"""Give a silent member link the longest LACP timeout that a real one can have.
-
-The timeout runs from the last LACPDU, and the phase of a kernel bond cannot be chosen. A lab therefore
-repeats the last LACPDU of a link just before the link falls silent, as if the two had coincided.
-"""
+"""Capture the last LACPDU of each member link, so that a lab can read its rates and send it again."""
 
 import socket
 from contextlib import suppress
@@ -11,16 +7,28 @@ from functools import partial
 from _mcast.net.sockets.bpf import OUTGOING_LACPDUS
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Frame, Tap
+from _mcast.net.wire.ethernet import ETHERTYPE_SLOW_PROTOCOLS
 from _mcast.plan.lacp_phases import LacpLink
 from _mcast.plan.types.model import End
 from ..linux.link_states import carrier_changes, get_link
 from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket, RefusedError
+from ..linux.nft import Base, Rule, compare, mask, payload
 
 _MAX_AGE_S = 35.0
 """The age of the last LACPDU above which a link no longer runs LACP. The slow interval is 30 s."""
-_ACTOR_STATE, _PARTNER_STATE, _SHORT_TIMEOUT = 32, 52, 0x02
-"""The offsets of the sender's and the receiver's state in an LACPDU, and the flag for the fast rate."""
+_ACTOR_STATE = 32
+"""The offset of the sender's state in an LACPDU."""
+_SHORT_TIMEOUT, _DEFAULTED, _EXPIRED = 0x02, 0x40, 0x80
+
+LACPDU: Rule = (payload((12, 2), base=Base.LINK), compare(ETHERTYPE_SLOW_PROTOCOLS.to_bytes(2)))
+DEFAULTED_LACPDU: Rule = (
+    *LACPDU,
+    payload((_ACTOR_STATE, 1), base=Base.LINK),
+    mask(bytes((_DEFAULTED | _EXPIRED,))),
+    compare(bytes((_DEFAULTED,))),
+)
+"""Matches the LACPDUs of an end that has given up its partner and no longer retries."""
 
 
 class LastLacpdus:
@@ -41,18 +49,12 @@ class LastLacpdus:
             self._taps[end] = Tap(interface, OUTGOING_LACPDUS, outgoing=True)
             self._loop.watch(self._taps[end].fileno(), partial(self._read, end))
 
-    def repeat(self, end: End, *, is_one_way: bool) -> None:
-        """Send the last LACPDU of a link end again, if it is recent.
-
-        A one-way silence at the fast rate is exempt. The repetition would lengthen its outage by at most 1 s,
-        but can move the timeout into the phase in which the receiver's retries end 3 s sooner.
-        """
+    def repeat(self, end: End) -> None:
+        """Send the last LACPDU of a link end again, if it is recent."""
         if end in self._taps:
             self._read(end)
         frame = self._frames.get(end)
-        if frame is None or self._loop.now() - frame.at_s > _MAX_AGE_S:
-            return
-        if not (is_one_way and frame.data[_PARTNER_STATE] & _SHORT_TIMEOUT):
+        if frame is not None and self._loop.now() - frame.at_s <= _MAX_AGE_S:
             self._taps[end].send(frame.port, frame.data)
 
     def resume(self, link: LacpLink) -> None:
