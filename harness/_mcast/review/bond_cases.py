@@ -5,6 +5,7 @@ The planner decides how bonds react, so each other behaviour is planned again an
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from functools import cache, partial
 from itertools import combinations, product
 
 from _mcast.analysis.verdicts.model import Status, Verdict
@@ -142,13 +143,25 @@ def _may_restart_static_bond(plan: Plan) -> bool:
 
 
 def _failures(variations: Variations, cases: Iterable[BondCase]) -> Iterator[tuple[BondCase, Verdict]]:
-    """Yield each verdict that fails in one of the cases, but not with the nominal timers."""
+    """Yield each verdict that fails in one of the cases, unless the model fails it in every phase."""
+    never_met = cache(partial(_never_met, variations))
     for case, outcome in _predict_cases(variations, cases):
-        if failed_expectations(outcome):
-            nominal = predict_or_interrupt(variations.plan, verdicts_only=True).outcome
-            for verdict, usual in zip(outcome.verdicts, nominal.verdicts, strict=False):
-                if verdict.status is Status.FAILED and usual.status is not Status.FAILED:
-                    yield case, verdict
+        for index in sorted(_failed_indexes(outcome)):
+            if index not in never_met():
+                yield case, outcome.verdicts[index]
+
+
+def _never_met(variations: Variations) -> set[int]:
+    """Return the indexes of the expectations that fail with the nominal timers and with LACP's extremes."""
+    failed = _failed_indexes(predict_or_interrupt(variations.plan, verdicts_only=True).outcome)
+    if failed:
+        for _, outcome in _predict_cases(variations, _LACP_CONDITIONS):
+            failed &= _failed_indexes(outcome)
+    return failed
+
+
+def _failed_indexes(outcome: Outcome) -> set[int]:
+    return {index for index, verdict in enumerate(outcome.verdicts) if verdict.status is Status.FAILED}
 
 
 def _describe_peer_failures(variations: Variations) -> Iterator[str]:

@@ -107,11 +107,17 @@ def test_python_test_meets_the_latest_rejoin_by_default(tmp_path, host, members,
         silence_and_restore(lab, members, silent_s)
         repaired_s = lab.now
         lab.sleep(60)
-        with pytest.raises(LabFailure, match="failed"):
-            lab.expect(deliver="feed", since=repaired_s, after=32, result="all")
-        with pytest.raises(LabFailure, match="failed"):
-            lab.expect(deliver="feed", since=repaired_s, until=1, result="all")
+        with pytest.raises(LabFailure, match=r"(?s)cause: .*LACP.*lost 32 of 32"):
+            lab.expect(deliver="feed", since=repaired_s, until=32, result="all")
         lab.expect(deliver="feed", since=repaired_s, after=38, result="all")
+
+
+@pytest.mark.release
+def test_outage_that_needs_the_latest_rejoin_is_withheld(tmp_path):
+    with open_lab(write(tmp_path, DESCRIBED), backend="virtual", folder=tmp_path) as lab:
+        silence_and_restore(lab, ("a.eno1", "a.eno2"), 120)
+        with pytest.raises(LabFailure, match="unverified"):
+            lab.expect(deliver="feed", until=25, result="none")
 
 
 @pytest.mark.release
@@ -134,7 +140,7 @@ def test_restarted_link_rejoins_without_waiting_for_the_slow_interval(tmp_path):
 
 DIRECT = """\
 scenario: Two bonds without a switch
-duration: 200s
+duration: 100s
 network:
   nodes:
     a:
@@ -143,14 +149,17 @@ network:
     b:
       nics: {{e1: {{on: a.e1, address: 10.1.0.2/24}}, e2: {{on: a.e2}}}}
       linux: {{managed: off, commands: [{commands}, ip address add 10.1.0.2/24 dev bond0]}}
+traffic: {{feed: {{group: 239.1.1.1, senders: a, receivers: b}}}}
+timeline: [{steps}]
+expect: [{expectation}]
 """
 
 
-def write_direct(tmp_path, rate):
+def write_direct(tmp_path, rate, steps="", expectation=""):
     commands = [f"ip link add name bond0 up type bond miimon 100 mode 4 lacp_rate {rate}"]
     commands += [f"ip link set {name} master bond0" for name in ("e1", "e2")]
     file = tmp_path / "direct.scenario.yaml"
-    file.write_text(DIRECT.format(commands=", ".join(commands)))
+    file.write_text(DIRECT.format(commands=", ".join(commands), steps=steps, expectation=expectation))
     return file
 
 
@@ -176,3 +185,11 @@ def test_direct_cable_meets_the_longest_outage_and_the_latest_rejoin(tmp_path):
         lab.sleep(silenced_s + 11 - lab.now)
         lab.do(restore={"from": "a.e1", "to": "b.e1"})
         assert seconds_until(lab, is_used=True, within=32) > 27
+
+
+def test_outage_on_a_direct_cable_is_withheld_if_an_earlier_timeout_ends_it(tmp_path):
+    step = "{at: 5s, silence: {between: [a.e1, b.e1]}}"
+    file = write_direct(tmp_path, "slow", step, "{deliver: feed, from: 6s, result: none}")
+    outcome = run_scenario(file, backend="virtual", folder=tmp_path)
+    assert outcome.status is Status.PASSED
+    assert "lacp-timer" in [item.parameter("cause") for item in outcome.counterexamples]

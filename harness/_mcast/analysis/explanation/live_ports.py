@@ -1,11 +1,12 @@
-"""Explain a live port from the states that the lab has recorded: expired members and blocking."""
+"""Explain a port from the states that the lab has recorded: expired members and blocking."""
 
 from collections.abc import Callable, Iterator
 
+from _mcast.plan.types.bonds import LACP_PART
 from _mcast.plan.types.live_ports import LiveMember, LivePort, PortStatus
 from _mcast.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
-from .network_state import DirectedLink, NetworkState
+from .network_state import DirectedLink, NetworkState, format_end
 
 _START = "the start"
 
@@ -48,6 +49,16 @@ def live_port_effect(
         texts = [f"{port.name} forwards over {' and '.join(member.name for member, _, _ in effects)}"]
     outcomes = {passes for _, passes, _ in effects}
     return (outcomes.pop() if len(outcomes) == 1 else None), "; ".join((*texts, *unused))
+
+
+def describe_suspension(network: NetworkState, cable: DirectedLink, at_s: float) -> str:
+    """Describe since when a lab has suspended the port of a kernel bond, or return an empty string."""
+    for port in map(format_end, (cable.near, cable.far)):
+        status, since_s = network.port_status(port, LACP_PART, at_s)
+        if status is PortStatus.EXPIRED:
+            since = format_time(round(since_s, 1))
+            return f"port {port} has been suspended since {since}, because no member has an LACP partner"
+    return ""
 
 
 def _describe_missing_vlan(network: NetworkState, port: LivePort, interface: str) -> str:

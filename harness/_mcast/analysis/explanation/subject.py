@@ -24,7 +24,7 @@ from ..observations.multicast import FiltersSeen
 from ..observations.phrases import format_time
 from ..observations.switch_log import Tables
 from .bonds import headers_of, message_headers
-from .live_ports import live_port_effect
+from .live_ports import describe_suspension, live_port_effect
 from .model import Hop
 from .network_state import DirectedLink, Frames, NetworkState
 from .path import path_between
@@ -388,7 +388,10 @@ def link_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tu
         )
     if why := case.network.describe_outage(cable, case.at_s):
         return False, why
-    return _impairment_effect(case, cable, frames)
+    passes, text = _impairment_effect(case, cable, frames)
+    if passes is not False and (why := describe_suspension(case.network, cable, case.at_s)):
+        return False, why
+    return passes, text
 
 
 def _impairment_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tuple[bool | None, str]:

@@ -469,7 +469,8 @@ class PortState:
     """The observed state of a port that runs LACP or a spanning tree protocol in a lab.
 
     ``state`` is the value of a ``PortStatus``. ``member`` is the adapter, if the record is about one member
-    link of a port-channel, or a VLAN such as ``sw1.20`` that blocks while the port's other VLANs forward.
+    link of a port-channel, or a VLAN such as ``sw1.20`` that blocks while the port's other VLANs forward. It
+    is "LACP" if the port of a ``bond`` has lost or regained its last usable member.
     """
 
     at_s: float

@@ -11,6 +11,8 @@ from _mcast.net.protocols.link_aggregation import HashPolicy
 from .devices import End
 from .optional import optional
 
+LACP_PART = "LACP"
+"""The ``member`` of the records that show whether the port of a bond has a usable member."""
 REPORTS_EVERY_S = 0.2
 """The interval between the ``resend_igmp`` membership reports that follow a failover."""
 MERGED_SETTINGS = "merged-settings"

@@ -515,10 +515,11 @@ class Devices:
         """Replace the egress impairments of the given link ends."""
         if self._cables is None:
             return
-        were_late = set(self._fabric.bundles.late_members)
+        were_late = bool(self._fabric.bundles.late_members)
         self._cables.set(ends)
-        if self._fabric.bundles.late_members - were_late:
-            self._emit(Remark(at_s=self._clock.now(), text=_LATE_REJOIN))
+        if self._fabric.bundles.late_members:
+            if not were_late:
+                self._emit(Remark(at_s=self._clock.now(), text=_LATE_REJOIN))
             self._live_ports.update()
             self._bonds.suspend_expired(self._cables)
 

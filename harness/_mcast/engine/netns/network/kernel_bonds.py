@@ -16,7 +16,7 @@ from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
 from _mcast.net.protocols.link_aggregation import LACP_TICK_S
 from _mcast.net.sockets.loop import Loop
-from _mcast.plan.types.bonds import REPORTS_EVERY_S, PlanBond, describe_failover
+from _mcast.plan.types.bonds import LACP_PART, REPORTS_EVERY_S, PlanBond, describe_failover
 from _mcast.plan.types.live_ports import PortStatus
 from _mcast.plan.types.model import Action, ActionKind, Plan
 from _mcast.scenario.profiles import DataPlane
@@ -109,6 +109,9 @@ class KernelBonds:
                 expired.add(bond)
             if (bond in expired) != (bond in self._suspended):
                 links.suspend(bond, is_suspended=bond in expired)
+                state = PortStatus.EXPIRED if bond in expired else PortStatus.FORWARDING
+                port = f"{bond.far_end.device}:{bond.far_end.port}"
+                self._emit(PortState(at_s=self._clock.now(), port=port, state=state.value, member=LACP_PART))
         self._suspended = expired
 
     def replaces(self, action: Action) -> bool:
