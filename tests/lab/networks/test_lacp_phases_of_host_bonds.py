@@ -138,6 +138,17 @@ def test_restarted_link_rejoins_without_waiting_for_the_slow_interval(tmp_path):
         lab.expect(deliver="feed", after=6, until=20, result="all")
 
 
+@pytest.mark.release
+def test_port_channel_that_no_longer_runs_lacp_works_right_after_a_repair(tmp_path):
+    static = "{at: 1s, configure: {switches: {sw: {ports: {Po1: {lacp: off}}}}}}"
+    static += ", {at: 2s, link_down: [a.e2, sw]}"  # without a partner, the host uses only one member
+    steps = f"{static}, {on_both_members('silence', 110)}, {on_both_members('restore', 180)}"
+    file = write(tmp_path, steps=steps, expectation="{deliver: feed, from: 182s, result: all}")
+    file.write_text(file.read_text() + "programs: {idle: {on: b, run: [sleep, '1000']}}\n")
+    outcome = run_scenario(file, backend="virtual", folder=tmp_path, allow_programs=True)
+    assert outcome.status is Status.PASSED
+
+
 DIRECT = """\
 scenario: Two bonds without a switch
 duration: 100s

@@ -119,14 +119,6 @@ class Bundles:
         for member, up in pairs:
             self._follow(*member.end, up=up)
 
-    def set_partner_running(self, end: End, *, is_running: bool) -> None:
-        """Stop or resume the partner's bond together with its LACP timers. The carriers do not change."""
-        bundle, _ = self._places[end]
-        partner = bundle.ends[_PARTNER]
-        with self._socket_on(partner.device) as socket:
-            message = messages.set_link(partner.veth.index, up=is_running)
-            socket.request([message], f"set the bond {partner.veth.name} of {partner.device}")
-
     def negotiating(self) -> list[End]:
         """Return the partner's end of each aggregated bundle that has a member that it does not use yet."""
         return [end for end in self._carriers if not all(self._members_in_use(end))]

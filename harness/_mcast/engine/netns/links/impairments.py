@@ -84,9 +84,8 @@ class ImpairedLinks:
                 yield from zip(near, far, strict=True)
 
     def _watch_lacp(self, ends: Iterable[End]) -> None:
-        if not self.lacp_delay_s:
-            for end in ends:
-                self._lacpdus.watch(end, *self._interface_of(end))
+        for end in ends:
+            self._lacpdus.watch(end, *self._interface_of(end))
 
     def set(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the egress impairments of link ends."""
@@ -95,9 +94,9 @@ class ImpairedLinks:
         for link in dict.fromkeys(self._lacp_links[end] for end in changed):
             current = (changed.get(end) or self._active.get(end) for end in link)
             if silent := [impaired.end for impaired in current if impaired and impaired.is_silent]:
-                self._silences.begin(link, silent)
+                self._silences.begin(link, silent, delays_timeout=not self.lacp_delay_s)
             else:  # the review varies the rejoins of a run without programs
-                self._silences.end(link, delays_rejoin=self._is_observed)
+                self._silences.end(link, delays_rejoin=self._is_observed and not self.lacp_delay_s)
         for impaired in interfaces:
             self._set_interface(impaired)
 

@@ -24,6 +24,7 @@ _DEFAULTED_BY_S = (RETRY_S + FAST_INTERVAL_S) * LONGEST_TICK
 class _Silence:
     since_s: float
     carrier_changes: int
+    fast_rates: list[bool]
     ends: set[End] = field(default_factory=set)
     """The ends whose frames have been dropped."""
 
@@ -42,13 +43,15 @@ class LacpSilences:
         self._apply = apply
         self._silences: dict[LacpLink, _Silence] = {}
 
-    def begin(self, link: LacpLink, ends: Collection[End]) -> None:
+    def begin(self, link: LacpLink, ends: Collection[End], *, delays_timeout: bool) -> None:
         """Prepare for dropping all frames from one or both ends of a link."""
-        for end in ends:
-            self._lacpdus.repeat(end)
+        if delays_timeout:
+            for end in ends:
+                self._lacpdus.repeat(end)
         if link not in self._silences:
-            self._silences[link] = _Silence(self._loop.now(), self._lacpdus.carrier_changes(link))
-            if len(ends) == 1 and self._lacpdus.fast_rates(link) == [True, True]:
+            rates = self._lacpdus.fast_rates(link)
+            self._silences[link] = _Silence(self._loop.now(), self._lacpdus.carrier_changes(link), rates)
+            if len(ends) == 1 and rates == [True, True]:
                 (receiver,) = (end for end in link if end not in ends)
                 self._hide_default(receiver)
         self._silences[link].ends.update(ends)
@@ -58,10 +61,10 @@ class LacpSilences:
 
         A change of carrier restarts LACP's timers, so the link then keeps its own phase.
         """
-        silence, rates = self._silences.pop(link, None), self._lacpdus.fast_rates(link)
-        if silence is None or not rates or not delays_rejoin or LACPDU in map(self.drops.get, link):
+        silence = self._silences.pop(link, None)
+        if not (silence and silence.fast_rates and delays_rejoin) or LACPDU in map(self.drops.get, link):
             return
-        now_s = self._loop.now()
+        now_s, rates = self._loop.now(), silence.fast_rates
         deaf_rates = [rates[1 - link.index(end)] for end in silence.ends]
         wait_s = longest_lacpdu_wait_s(now_s - silence.since_s, deaf_rates, are_both_fast=all(rates))
         if wait_s and self._lacpdus.carrier_changes(link) == silence.carrier_changes:
@@ -73,7 +76,7 @@ class LacpSilences:
     def _hide_default(self, end: End) -> None:
         """Drop the LACPDU that an end sends as it gives up, if it is in phase with its partner.
 
-        That LACPDU would shorten the outage by 3 s.
+        That LACPDU would shorten the outage by 3 s. Unlike a lab's bonds, real devices rarely run in phase.
         """
         if end not in self.drops:
             self._drop(end, DEFAULTED_LACPDU)

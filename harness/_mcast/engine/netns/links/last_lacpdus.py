@@ -51,10 +51,7 @@ class LastLacpdus:
 
     def repeat(self, end: End) -> None:
         """Send the last LACPDU of a link end again, if it is recent."""
-        if end in self._taps:
-            self._read(end)
-        frame = self._frames.get(end)
-        if frame is not None and self._loop.now() - frame.at_s <= _MAX_AGE_S:
+        if frame := self._recent(end):
             self._taps[end].send(frame.port, frame.data)
 
     def resume(self, link: LacpLink) -> None:
@@ -65,9 +62,9 @@ class LastLacpdus:
 
     def fast_rates(self, link: LacpLink) -> list[bool]:
         """Return whether each end requests the fast rate. The list is empty unless both ends run LACP."""
-        if not all(end in self._frames for end in link):
-            return []
-        return [bool(self._frames[end].data[_ACTOR_STATE] & _SHORT_TIMEOUT) for end in link]
+        frames = filter(None, map(self._recent, link))
+        rates = [bool(frame.data[_ACTOR_STATE] & _SHORT_TIMEOUT) for frame in frames]
+        return rates if len(rates) == len(link) else []
 
     def carrier_changes(self, link: LacpLink) -> int:
         """Return how often the watched ends of a link have gone down or come up."""
@@ -81,6 +78,12 @@ class LastLacpdus:
         """Close the sockets."""
         for end in list(self._taps):
             self._unwatch(end)
+
+    def _recent(self, end: End) -> Frame | None:
+        if end in self._taps:
+            self._read(end)
+        frame = self._frames.get(end)
+        return frame if frame and self._loop.now() - frame.at_s <= _MAX_AGE_S else None
 
     def _read(self, end: End) -> None:
         for frame in self._taps[end].frames():

@@ -32,8 +32,6 @@ from .host_helpers import HostHelpers
 
 _IDLE_POLL_S = 1.0
 """The interval at which LACP states are read. The kernel does not report every change."""
-_PHASE_OFFSET_S = 0.5
-"""Half of the fast LACPDU interval."""
 
 
 class KernelBonds:
@@ -68,7 +66,6 @@ class KernelBonds:
 
     def start(self, links: ImpairedLinks) -> None:
         """Wait until all bundles use their members, and start to watch for failovers. Raises LabError."""
-        self._offset_lacp_timers(links)
         limit_s = time.monotonic() + READY_LIMIT_S
         while waiting := self._fabric.bundles.negotiating():
             if time.monotonic() > limit_s:
@@ -80,20 +77,6 @@ class KernelBonds:
             self._active[name] = self._fabric.bundles.active_member(self._end_of(bond))
             self._watch(name)
         self._poll(links)
-
-    def _offset_lacp_timers(self, links: ImpairedLinks) -> None:
-        """Delay the LACP timers of the switches, because separate devices rarely run in phase.
-
-        An end that is in phase with its partner sends one more LACPDU when it stops retrying. That LACPDU
-        would shorten the outage on a member that is silent in one direction by 3 s.
-        """
-        if not self._negotiating:
-            return
-        for bond in self._negotiating:
-            self._fabric.bundles.set_partner_running(self._end_of(bond), is_running=False)
-        links.relay.forward_for(_PHASE_OFFSET_S)
-        for bond in self._negotiating:
-            self._fabric.bundles.set_partner_running(self._end_of(bond), is_running=True)
 
     def _poll(self, links: ImpairedLinks) -> None:
         self.suspend_expired(links)
