@@ -17,6 +17,8 @@ from . import log_findings as logs
 from . import rejected_settings
 
 _OUTSIDE = "no node failed to connect, so the sender may be outside the cluster"
+_ONLY_LISTED_SENDERS = "corosync accepts packets only from the addresses in its node list"
+_SAME_CONFIGURATION = "all nodes must have the same configuration"
 
 ON_LOOPBACK = define(
     KnownCause(
@@ -62,7 +64,7 @@ CONFIG_MISMATCH = define(
             *NO_MULTICAST,
         ),
     ),
-    *graded(corosync.find_differing_settings, "all nodes must have the same configuration"),
+    *graded(corosync.find_differing_settings, _SAME_CONFIGURATION),
     *graded(
         corosync.find_differing_versions, "the major versions of corosync are not compatible on the wire"
     ),
@@ -78,11 +80,7 @@ CONFIG_MISMATCH = define(
         logs.find_stale_configurations,
         "corosync exits if it joins nodes that have a higher config_version",
     ),
-    rule(
-        Weight.POINTS,
-        consistency.find_differing_config_versions,
-        "all nodes must have the same configuration",
-    ),
+    rule(Weight.POINTS, consistency.find_differing_config_versions, _SAME_CONFIGURATION),
 )
 
 CRYPTO_MISMATCH = define(
@@ -137,16 +135,8 @@ ADDRESS_REJECTED = define(
         ),
         explained_by=("config-mismatch", "address-missing"),
     ),
-    rule(
-        Weight.PROVES,
-        firewalls.find_translated_sources,
-        "corosync accepts packets only from the addresses in its node list",
-    ),
-    rule(
-        Weight.PROVES,
-        consistency.find_rejected_senders,
-        "corosync accepts packets only from the addresses in its node list",
-    ),
+    rule(Weight.PROVES, firewalls.find_translated_sources, _ONLY_LISTED_SENDERS),
+    rule(Weight.PROVES, consistency.find_rejected_senders, _ONLY_LISTED_SENDERS),
     rule(Weight.SUGGESTS, logs.find_bad_packets(EventKind.PACKET_REJECTED, is_decisive=False), _OUTSIDE),
 )
 

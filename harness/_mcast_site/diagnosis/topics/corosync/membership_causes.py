@@ -10,13 +10,15 @@ from ..hosts import log_host_findings as host_logs
 from ..multicast import host_findings as hosts
 from ..multicast import probe_findings as probes
 from ..pacemaker import fencing_findings
-from ..shared_terms import COINCIDES, UNREACHABLE
+from ..shared_terms import COINCIDES, UNICAST_HEARTBEATS, UNREACHABLE
 from . import cluster_findings as clusters
 from . import consistency_findings as consistency
 from . import corosync_findings as corosync
 from . import log_findings as logs
 from . import planned_stops
 from . import stall_findings as stalls
+
+_HEARTBEATS = "corosync monitors each link with heartbeats"
 
 NODE_ABSENT = define(
     KnownCause(
@@ -210,11 +212,9 @@ LINK_DOWN = define(
         level=Level.SYMPTOM,
         explains=("path-loses",),
     ),
-    rule(
-        Weight.POINTS, clusters.find_disconnected_links, "kronosnet monitors its links with unicast packets"
-    ),
-    *graded(corosync.find_disconnected_peers, "kronosnet monitors its links with unicast packets"),
-    rule(Weight.POINTS, logs.find_failed_links, "corosync monitors each link with heartbeats"),
+    rule(Weight.POINTS, clusters.find_disconnected_links, UNICAST_HEARTBEATS),
+    *graded(corosync.find_disconnected_peers, UNICAST_HEARTBEATS),
+    rule(Weight.POINTS, logs.find_failed_links, _HEARTBEATS),
     rule(
         Weight.POINTS,
         fencing_findings.find_isolation_before_fencing,
@@ -227,11 +227,7 @@ LINK_DOWN = define(
         "this cluster uses only unicast, so multicast loss cannot be the reason",
     ),
     rule(Weight.SUGGESTS, host_logs.find_carrier_losses(is_repeated=False), COINCIDES),
-    rule(
-        Weight.POINTS,
-        logs.without_logs(hosts.find_corosync_link_down),
-        "corosync monitors each link with heartbeats",
-    ),
+    rule(Weight.POINTS, logs.without_logs(hosts.find_corosync_link_down), _HEARTBEATS),
 )
 
 SELF_FENCED = define(

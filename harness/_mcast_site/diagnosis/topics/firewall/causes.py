@@ -18,6 +18,10 @@ from . import firewall_findings as firewalls
 from .flows import Purpose
 
 _RULESET = "iptables-save -c; nft list ruleset"
+_NOT_RENEWED = "a host that receives no queries does not renew its memberships"
+_ACCEPTED_ORIGIN = (
+    "the rest of the input shows that cluster traffic comes from an accepted interface or network"
+)
 
 
 def _drop_rules(purpose: Purpose) -> tuple[DiagnosisRule, ...]:
@@ -54,26 +58,14 @@ HOST_FIREWALL_IGMP = define(
         catalogue="host-firewall/drops-igmp",
         multicast_only=True,
     ),
-    rule(
-        Weight.PROVES,
-        hosts.filter_drops(Filtered.IGMP),
-        "a host that receives no queries does not renew its memberships",
-    ),
+    rule(Weight.PROVES, hosts.filter_drops(Filtered.IGMP), _NOT_RENEWED),
     rule(
         Weight.PROVES,
         hosts.filter_drops(Filtered.REPORTS),
         "a switch learns group members from their membership reports",
     ),
-    rule(
-        Weight.AGAINST,
-        hosts.filter_accepts(Filtered.IGMP),
-        "the rest of the input shows that cluster traffic comes from an accepted interface or network",
-    ),
-    rule(
-        Weight.FITS,
-        hosts.filter_may_drop_igmp,
-        "a host that receives no queries does not renew its memberships",
-    ),
+    rule(Weight.AGAINST, hosts.filter_accepts(Filtered.IGMP), _ACCEPTED_ORIGIN),
+    rule(Weight.FITS, hosts.filter_may_drop_igmp, _NOT_RENEWED),
     rule(
         Weight.SUGGESTS, probes.find_stop_despite_querier, "the group members are not responding to queries"
     ),
@@ -103,11 +95,7 @@ HOST_FIREWALL_MULTICAST = define(
         hosts.filter_drops(Filtered.MULTICAST),
         "the multicast is dropped on the host, not in the network",
     ),
-    rule(
-        Weight.AGAINST,
-        hosts.filter_accepts(Filtered.MULTICAST),
-        "the rest of the input shows that cluster traffic comes from an accepted interface or network",
-    ),
+    rule(Weight.AGAINST, hosts.filter_accepts(Filtered.MULTICAST), _ACCEPTED_ORIGIN),
     rule(Weight.PROVES, hosts.filter_drops_probe, "the rule blocks the probe but not the cluster's traffic"),
     rule(
         Weight.SUGGESTS,

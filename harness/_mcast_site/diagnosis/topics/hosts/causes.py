@@ -23,6 +23,10 @@ from .configured_state import Part, find_deviations, find_renamed_adapters
 
 _NOT_APPLIED = "the running state differs from the network configuration"
 _ALSO_AFTER_CARRIER_LOSS = "drivers reset an adapter after a hang, but also after a loss of carrier"
+_JOIN_PER_INTERFACE = "an application receives a group only on the interface on which it joined"
+_STRICT_RP_FILTER = "strict rp_filter drops a packet if the route back to its source uses another interface"
+_NOT_SCHEDULED = "corosync cannot respond while it is not scheduled"
+_GROUP_ROUTE = "unless a program selects an interface, the kernel uses the interface of the group's route"
 
 HOST_IGNORES = define(
     KnownCause(
@@ -48,32 +52,18 @@ HOST_IGNORES = define(
         hosts.find_loss_inside_host,
         "the datagrams were dropped inside the host, between the interface and the application",
     ),
-    rule(
-        Weight.POINTS,
-        hosts.find_join_on_wrong_interface,
-        "an application receives a group only on the interface on which it joined",
-    ),
-    *graded(
-        flows.at_endpoints(flows.find_misplaced_join),
-        "an application receives a group only on the interface on which it joined",
-    ),
+    rule(Weight.POINTS, hosts.find_join_on_wrong_interface, _JOIN_PER_INTERFACE),
+    *graded(flows.at_endpoints(flows.find_misplaced_join), _JOIN_PER_INTERFACE),
     *graded(
         flows.at_endpoints(flows.find_reverse_path_failure),
         "rp_filter drops a packet unless the route back to its source matches",
     ),
-    rule(
-        Weight.FITS,
-        hosts.find_strict_rp_filter,
-        "strict rp_filter drops a packet if the route back to its source uses another interface",
-    ),
+    rule(Weight.FITS, hosts.find_strict_rp_filter, _STRICT_RP_FILTER),
     rule(
         Weight.SUGGESTS, hosts.find_rp_filter_drops, "packets dropped by rp_filter never reach an application"
     ),
     rule(Weight.AGAINST, hosts.filter_drops(Filtered.MULTICAST), "the firewall alone explains the loss"),
-    *graded(
-        addresses.find_reverse_path_failures,
-        "strict rp_filter drops a packet if the route back to its source uses another interface",
-    ),
+    *graded(addresses.find_reverse_path_failures, _STRICT_RP_FILTER),
 )
 
 HOST_TOO_BUSY = define(
@@ -91,14 +81,8 @@ HOST_TOO_BUSY = define(
             "reload it with `corosync-cfgtool -R`"
         ),
     ),
-    rule(
-        Weight.PROVES, logs.find_pauses(is_decisive=True), "corosync cannot respond while it is not scheduled"
-    ),
-    rule(
-        Weight.PROVES,
-        logs.without_logs(hosts.find_corosync_scheduling_pause),
-        "corosync cannot respond while it is not scheduled",
-    ),
+    rule(Weight.PROVES, logs.find_pauses(is_decisive=True), _NOT_SCHEDULED),
+    rule(Weight.PROVES, logs.without_logs(hosts.find_corosync_scheduling_pause), _NOT_SCHEDULED),
     rule(
         Weight.FITS, logs.find_pauses(is_decisive=False), "the pause does not account for the whole incident"
     ),
@@ -198,18 +182,12 @@ NO_ROUTE = define(
         fragments.find_diverted_lookups,
         "packets for a peer that enter an overlay bypass the cluster's network",
     ),
-    *graded(
-        addresses.find_unroutable_groups,
-        "unless a program selects an interface, the kernel uses the interface of the group's route",
-    ),
+    *graded(addresses.find_unroutable_groups, _GROUP_ROUTE),
     *graded(
         flows.at_endpoints(flows.find_wrong_multicast_route),
         "the kernel forwards a group only from the incoming to the outgoing interfaces of its route",
     ),
-    *graded(
-        flows.at_endpoints(flows.find_wrong_group_route),
-        "unless a program selects an interface, the kernel uses the interface of the group's route",
-    ),
+    *graded(flows.at_endpoints(flows.find_wrong_group_route), _GROUP_ROUTE),
 )
 
 WRONG_INTERFACE = define(

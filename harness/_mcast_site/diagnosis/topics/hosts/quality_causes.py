@@ -15,13 +15,15 @@ from ..multicast import host_findings as hosts
 from ..multicast import probe_findings as probes
 from ..multicast import switch_findings as switches
 from ..ports import switch_path_findings as switch_paths
-from ..shared_terms import COINCIDES, UNCERTAIN
+from ..shared_terms import COINCIDES, CUMULATIVE, UNCERTAIN, UNICAST_HEARTBEATS
 from ..simulation import predicted
 from . import infiniband_findings as infiniband
 from . import log_host_findings as host_logs
 from . import quality_findings as quality
 
 _LINK_ALSO_FAILED = "the link also went down, so packet loss or delay could explain this too"
+_ROTATION_LIMIT = "the token must visit every node within the token timeout"
+_DATAGRAM_MODE = "multicast always uses datagram mode"
 
 SIZE_LIMIT = define(
     KnownCause(
@@ -42,10 +44,8 @@ SIZE_LIMIT = define(
         catalogue="size/jumbo-mismatch",
     ),
     rule(Weight.PROVES, hosts.find_oversized_netmtu, "packets larger than the MTU are fragmented or dropped"),
-    rule(Weight.PROVES, infiniband.find_oversized_multicast, "multicast always uses datagram mode"),
-    rule(
-        Weight.SUGGESTS, infiniband.find_possibly_oversized_multicast, "multicast always uses datagram mode"
-    ),
+    rule(Weight.PROVES, infiniband.find_oversized_multicast, _DATAGRAM_MODE),
+    rule(Weight.SUGGESTS, infiniband.find_possibly_oversized_multicast, _DATAGRAM_MODE),
     rule(Weight.FITS, hosts.find_jumbo_netmtu, "most switches have a default MTU of 1500"),
     rule(Weight.PROVES, hosts.find_large_ping_loss, "the hosts are configured to send packets of that size"),
     rule(
@@ -163,7 +163,7 @@ INTERFACE_ERRORS = define(
         key="interface-errors",
         title="an interface or its queue loses frames",
         command="ip -s -s link show; tc -s qdisc show",
-        tells="the counters are cumulative, so the fault is current only if they are still increasing",
+        tells=CUMULATIVE,
         remedy="replace the cable or the transceiver, or remove the queue's limit",
         catalogue="cables/one-bad-cable",
         explains=("high-latency",),
@@ -185,13 +185,9 @@ HIGH_LATENCY = define(
         ),
         explained_by=("host-too-busy",),
     ),
-    *graded(quality.find_added_delay, "the token must visit every node within the token timeout"),
-    *graded(
-        quality.find_high_latency,
-        "the token must visit every node within the token timeout",
-        needs_proof=True,
-    ),
-    *graded(consistency.find_slow_probes, "the token must visit every node within the token timeout"),
+    *graded(quality.find_added_delay, _ROTATION_LIMIT),
+    *graded(quality.find_high_latency, _ROTATION_LIMIT, needs_proof=True),
+    *graded(consistency.find_slow_probes, _ROTATION_LIMIT),
 )
 
 LINK_FLAPPING = define(
@@ -266,7 +262,7 @@ PATH_LOSES = define(
         delivery.find_retransmits_of_unknown_transport,
         "packet loss causes retransmissions with every transport",
     ),
-    *graded(quality.find_lost_heartbeats, "kronosnet monitors its links with unicast packets"),
+    *graded(quality.find_lost_heartbeats, UNICAST_HEARTBEATS),
     *graded(quality.find_lost_pings, "a LAN does not lose echo requests"),
     rule(
         Weight.POINTS,

@@ -10,6 +10,7 @@ from ..corosync import cluster_findings as clusters
 from ..corosync import corosync_findings as corosync
 from ..corosync import log_findings as logs
 from ..ports.port_findings import find_low_rate_limits
+from ..shared_terms import ALL_ISOLATED, UNICAST_ARRIVED
 from ..simulation import find_injected_match, predicted
 from . import delivery_findings as delivery
 from . import flow_findings as flows
@@ -19,6 +20,7 @@ from . import switch_findings as switches
 
 _LISTEN = "mcast listen eth0 --for 130s"
 _LONG = "omping -c 600 -i 1 -q NODE..."
+_NEEDS_OTHER_NODES = "the output of the other nodes is needed to confirm this"
 
 REPORTS_NOT_UNDERSTOOD = define(
     KnownCause(
@@ -73,16 +75,8 @@ NODE_DEAF = define(
         probes.find_node_not_receiving,
         "each node's statistics cover only the traffic that it received",
     ),
-    rule(
-        Weight.SUGGESTS,
-        probes.find_total_loss_in_single_report,
-        "the output of the other nodes is needed to confirm this",
-    ),
-    rule(
-        Weight.FITS,
-        probes.find_outage_in_single_report,
-        "the output of the other nodes is needed to confirm this",
-    ),
+    rule(Weight.SUGGESTS, probes.find_total_loss_in_single_report, _NEEDS_OTHER_NODES),
+    rule(Weight.FITS, probes.find_outage_in_single_report, _NEEDS_OTHER_NODES),
 )
 
 NODE_MUTE = define(
@@ -110,11 +104,7 @@ NODE_MUTE = define(
         probes.find_total_loss_from_one_peer,
         "the receiver has joined the group, because it receives multicast from the other nodes",
     ),
-    rule(
-        Weight.FITS,
-        probes.find_total_loss_on_some_pairs,
-        "the output of the other nodes is needed to confirm this",
-    ),
+    rule(Weight.FITS, probes.find_total_loss_on_some_pairs, _NEEDS_OTHER_NODES),
 )
 
 JOINED_ON_BRIDGE_PORT = define(
@@ -241,18 +231,10 @@ ALL_MULTICAST_FILTERED = define(
     ),
     rule(Weight.FITS, probes.find_total_loss_on_single_pair, "a single pair of nodes is weak evidence"),
     rule(Weight.FITS, probes.find_listeners_without_data, "a single receiver is weak evidence"),
-    rule(
-        Weight.SUGGESTS,
-        clusters.find_isolated_nodes,
-        "the nodes are running but do not receive each other's messages",
-    ),
+    rule(Weight.SUGGESTS, clusters.find_isolated_nodes, ALL_ISOLATED),
     rule(Weight.AGAINST, hosts.find_unicast_transport, "this cluster does not need multicast"),
     rule(Weight.RULES_OUT, hosts.find_captured_multicast, "this shows that the network forwards multicast"),
-    rule(
-        Weight.FITS,
-        hosts.find_corosync_multicast_loss,
-        "corosync still received the token, which is sent by unicast",
-    ),
+    rule(Weight.FITS, hosts.find_corosync_multicast_loss, UNICAST_ARRIVED),
     rule(
         Weight.RULES_OUT,
         probes.find_delivered_multicast,

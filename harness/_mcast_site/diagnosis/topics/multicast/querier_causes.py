@@ -6,6 +6,7 @@ from _mcast_site.diagnosis.cause_types import KnownCause
 from _mcast_site.diagnosis.rule_types import Weight, define, rule
 from ..corosync import cluster_findings as clusters
 from ..ports import port_findings as ports
+from ..shared_terms import ALL_ISOLATED, UNICAST_ARRIVED
 from ..simulation import predicted
 from . import delivery_findings as delivery
 from . import host_findings as hosts
@@ -13,6 +14,7 @@ from . import probe_findings as probes
 from . import switch_findings as switches
 
 _LISTEN = "mcast listen eth0 --for 130s"
+_EXPIRE_BEFORE_RESPONSE = "memberships expire before the hosts respond to the next query"
 
 SNOOPING_WITHOUT_QUERIER = define(
     KnownCause(
@@ -59,11 +61,7 @@ SNOOPING_WITHOUT_QUERIER = define(
         switches.find_snooping_enabled,
         "only a snooping switch restricts multicast to member ports",
     ),
-    rule(
-        Weight.SUGGESTS,
-        hosts.find_corosync_multicast_loss,
-        "corosync still received the token, which is sent by unicast",
-    ),
+    rule(Weight.SUGGESTS, hosts.find_corosync_multicast_loss, UNICAST_ARRIVED),
     rule(
         Weight.FITS,
         hosts.find_corosync_retransmits,
@@ -74,11 +72,7 @@ SNOOPING_WITHOUT_QUERIER = define(
         hosts.find_corosync_membership_conflict,
         "corosync sends its membership proposals by multicast",
     ),
-    rule(
-        Weight.SUGGESTS,
-        clusters.find_isolated_nodes,
-        "the nodes are running but do not receive each other's messages",
-    ),
+    rule(Weight.SUGGESTS, clusters.find_isolated_nodes, ALL_ISOLATED),
     rule(
         Weight.FITS, clusters.find_missing_nodes, "a node that receives no multicast drops out of the cluster"
     ),
@@ -218,16 +212,8 @@ QUERIER_TOO_SLOW = define(
         catalogue="querier-lost/asks-too-seldom",
         multicast_only=True,
     ),
-    rule(
-        Weight.PROVES,
-        switches.find_long_query_interval,
-        "memberships expire before the hosts respond to the next query",
-    ),
-    rule(
-        Weight.POINTS,
-        switches.find_interval_above_default_timeout,
-        "memberships expire before the hosts respond to the next query",
-    ),
+    rule(Weight.PROVES, switches.find_long_query_interval, _EXPIRE_BEFORE_RESPONSE),
+    rule(Weight.POINTS, switches.find_interval_above_default_timeout, _EXPIRE_BEFORE_RESPONSE),
     rule(
         Weight.POINTS,
         switches.find_expiry_before_response,

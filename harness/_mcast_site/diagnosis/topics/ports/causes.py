@@ -12,7 +12,7 @@ from ..firewall.flows import Purpose
 from ..hosts import log_host_findings as host_logs
 from ..hosts import path_findings as paths
 from ..hosts.configured_state import Part, find_deviations
-from ..shared_terms import COINCIDES, NO_MULTICAST, UNCERTAIN, UNREACHABLE
+from ..shared_terms import COINCIDES, CUMULATIVE, NO_MULTICAST, UNCERTAIN, UNREACHABLE
 from ..simulation import predicted
 from . import counter_findings as counters
 from . import direction_findings as directions
@@ -22,7 +22,9 @@ from . import status_findings as statuses
 from . import switch_path_findings as switch_paths
 
 _NO_LINK = ("interface-down", "no-route", "bond-degraded")
-_CUMULATIVE = "the counters are cumulative, so the fault is current only if they are still increasing"
+_ONLY_PATH = "no other port in the input leads to that device"
+_ACL_EVALUATED = "the list was evaluated for this traffic's protocol, ports and addresses"
+_MAY_BE_UNUSED = "this port may lead to an interface that the cluster does not use"
 
 TRUNK_LACKS_VLAN = define(
     KnownCause(
@@ -60,7 +62,7 @@ PORT_DISABLED = define(
         catalogue="switch-ports/shut-port",
         explains=_NO_LINK,
     ),
-    rule(Weight.PROVES, ports.find_disabled_ports, "no other port in the input leads to that device"),
+    rule(Weight.PROVES, ports.find_disabled_ports, _ONLY_PATH),
     *graded(statuses.find_shut_down_ports, "the switch reports the state of the port"),
     rule(Weight.PROVES, outages.find_logged_shutdowns, COINCIDES),
     *predicted("port-disabled"),
@@ -113,7 +115,7 @@ PORT_INPUT_ERRORS = define(
         title="a switch port that the cluster needs receives damaged frames",
         command="show interfaces counters errors",
         at="twice on the switch, or the equivalent on other platforms",
-        tells=_CUMULATIVE,
+        tells=CUMULATIVE,
         remedy="replace the cable or the transceivers of the port",
         catalogue="cables/one-bad-cable",
         explained_by=("interface-errors",),
@@ -127,7 +129,7 @@ PORT_OUTPUT_DROPS = define(
         title="a switch port that the cluster needs is congested and drops frames",
         command="show interfaces",
         at="twice on the switch, or the equivalent on other platforms",
-        tells=_CUMULATIVE,
+        tells=CUMULATIVE,
         remedy=(
             "limit the rate of backups and migrations, give corosync's traffic priority, or move it to a "
             "link that carries no bulk traffic"
@@ -193,11 +195,7 @@ LAG_MODE_MISMATCH = define(
         ports.find_lag_mismatch,
         "a LAG needs either two static ends, or LACP at both ends with at least one active",
     ),
-    rule(
-        Weight.POINTS,
-        partial(ports.find_unformed_lags, is_only_path=True),
-        "no other port in the input leads to that device",
-    ),
+    rule(Weight.POINTS, partial(ports.find_unformed_lags, is_only_path=True), _ONLY_PATH),
     rule(
         Weight.SUGGESTS,
         partial(ports.find_unformed_lags, is_only_path=False),
@@ -241,16 +239,8 @@ PORT_FILTERS_MULTICAST = define(
     rule(
         Weight.PROVES, ports.find_filtered_multicast, "the switch drops the cluster's multicast at this port"
     ),
-    rule(
-        Weight.PROVES,
-        switch_paths.denied_flows(Purpose.GROUP, is_exact=True),
-        "the list was evaluated for this traffic's protocol, ports and addresses",
-    ),
-    rule(
-        Weight.SUGGESTS,
-        switch_paths.denied_flows(Purpose.GROUP, is_exact=False),
-        "this port may lead to an interface that the cluster does not use",
-    ),
+    rule(Weight.PROVES, switch_paths.denied_flows(Purpose.GROUP, is_exact=True), _ACL_EVALUATED),
+    rule(Weight.SUGGESTS, switch_paths.denied_flows(Purpose.GROUP, is_exact=False), _MAY_BE_UNUSED),
     *predicted("port-filters-multicast"),
 )
 
@@ -278,16 +268,8 @@ PORT_FILTERS_CLUSTER = define(
         remedy="permit corosync's UDP ports between the nodes, ahead of the entry that denies them",
         explains=("port-filters-multicast", "node-absent", "node-deaf", "node-mute"),
     ),
-    rule(
-        Weight.PROVES,
-        switch_paths.denied_flows(Purpose.CLUSTER, is_exact=True),
-        "the list was evaluated for this traffic's protocol, ports and addresses",
-    ),
-    rule(
-        Weight.SUGGESTS,
-        switch_paths.denied_flows(Purpose.CLUSTER, is_exact=False),
-        "this port may lead to an interface that the cluster does not use",
-    ),
+    rule(Weight.PROVES, switch_paths.denied_flows(Purpose.CLUSTER, is_exact=True), _ACL_EVALUATED),
+    rule(Weight.SUGGESTS, switch_paths.denied_flows(Purpose.CLUSTER, is_exact=False), _MAY_BE_UNUSED),
     *predicted("port-filters-cluster"),
 )
 
