@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import IntEnum, StrEnum
 
 from .logs import LogEvent
@@ -63,3 +63,8 @@ class Trigger:
     """Whether the event affected all interfaces of the node, although the log line names one."""
     events: tuple[LogEvent, ...] = ()
     """The events in a host's log that show the start and the end."""
+
+    def with_events(self, *events: LogEvent | None) -> Trigger:
+        """Return a copy that cites some events and their lines. An argument that is None is skipped."""
+        logged = tuple(event for event in events if event is not None)
+        return replace(self, events=logged, at=tuple(event.at for event in logged if event.at is not None))

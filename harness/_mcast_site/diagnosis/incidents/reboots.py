@@ -48,30 +48,18 @@ def find_reboots(index: FactIndex) -> tuple[Trigger, ...]:
                 continue  # The node was removed from the cluster.
             # Without the node's own log, only its return to the membership is known.
             rejoined = None if incident.ongoing else incident.events[-1]
-            start = _next_event(timeline.events, node, EventKind.STARTED, incident.start_s) or rejoined
+            start = timeline.next_event(node, EventKind.STARTED, incident.start_s) or rejoined
             reboots.append(_absence(TriggerKind.REBOOT, node, incident.trigger, start))
     for event in timeline.events:
         if event.kind is EventKind.HOST_STOPPING and event.time_s and is_quorum_server(index, event.where):
-            boot = _next_event(timeline.events, event.where, EventKind.BOOT, event.time_s)
+            boot = timeline.next_event(event.where, EventKind.BOOT, event.time_s)
             reboots.append(_absence(TriggerKind.REBOOT, event.where, event, boot))
     return tuple(sorted(reboots, key=lambda reboot: reboot.start_s or 0))
 
 
-def _next_event(events: Sequence[LogEvent], host: str, kind: EventKind, after_s: float) -> LogEvent | None:
-    own = (event for event in events if event.where == host and event.kind is kind)
-    return next((event for event in own if (event.time_s or 0) > after_s), None)
-
-
 def _absence(kind: TriggerKind, host: str, start: LogEvent, end: LogEvent | None) -> Trigger:
-    events = (start,) if end is None else (start, end)
-    return Trigger(
-        kind=kind,
-        device=host,
-        start_s=start.time_s,
-        end_s=None if end is None else end.time_s,
-        events=events,
-        at=tuple(event.at for event in events if event.at is not None),
-    )
+    end_s = None if end is None else end.time_s
+    return Trigger(kind=kind, device=host, start_s=start.time_s, end_s=end_s).with_events(start, end)
 
 
 def _overlaps(absence: Trigger, start_s: float, end_s: float) -> bool:
@@ -92,9 +80,7 @@ def _absences(index: FactIndex, incident: Incident) -> Iterator[Trigger]:
     # A node that has lost its own link cannot reach the server either.
     if lost is not None and not has_server and not _has_lost_contact(incident.events):
         server = next((host for host in index.timeline.nodes if is_quorum_server(index, host)), "")
-        boot = (
-            _next_event(index.timeline.events, server, EventKind.BOOT, lost.time_s or 0) if server else None
-        )
+        boot = index.timeline.next_event(server, EventKind.BOOT, lost.time_s or 0) if server else None
         if boot is not None and (boot.time_s or 0) > (incident.end_s or 0):
             boot = None
         yield _absence(TriggerKind.QUORUM_SERVER_LOSS, server or index.traffic.qnetd_host, lost, boot)

@@ -113,11 +113,6 @@ def _merge_views(of_hosts: Sequence[Trigger], of_switches: Sequence[Trigger]) ->
     return merged
 
 
-def _with_events(trigger: Trigger, *events: LogEvent | None) -> Trigger:
-    logged = tuple(event for event in events if event is not None)
-    return replace(trigger, events=logged, at=tuple(event.at for event in logged if event.at is not None))
-
-
 def _pauses(incident: Incident) -> Iterator[Trigger]:
     # Corosync logs a pause when it ends, in two messages.
     ends_s: dict[str, float] = {}
@@ -130,27 +125,25 @@ def _pauses(incident: Incident) -> Iterator[Trigger]:
         ends_s[event.where] = event.time_s or 0
         start_s = None if event.time_s is None else event.time_s - event.pause_s
         pause = Trigger(kind=TriggerKind.PAUSE, device=event.where, start_s=start_s, end_s=event.time_s)
-        yield _with_events(pause, event)
+        yield pause.with_events(event)
 
 
 def _crashes(index: FactIndex, incident: Incident) -> Iterator[Trigger]:
     """Yield the crashes. A reset host logs nothing, so the time of its crash is usually unknown."""
     onset_s = onset_time(incident)
     for node in incident.nodes:
-        own = [event for event in index.timeline.events if event.where == node]
-        starts = [event for event in own if event.kind is EventKind.STARTED and (event.time_s or 0) > onset_s]
-        start = next(iter(starts), None)
+        start = index.timeline.next_event(node, EventKind.STARTED, onset_s)
         crash = Trigger(kind=TriggerKind.NODE_RESTART, device=node, end_s=start.time_s if start else None)
         exits = [
             e for e in incident.events if e.where == node and e.kind in {EventKind.EXITED, EventKind.PANIC}
         ]
         if not exits:
-            yield _with_events(replace(crash, fit=Fit.PLAUSIBLE), first_failure(incident), start)
+            yield replace(crash, fit=Fit.PLAUSIBLE).with_events(first_failure(incident), start)
             continue
         # An exit that is only inferred from the next boot has the time of that boot.
         if (exits[0].time_s or 0) <= onset_s:
             crash = replace(crash, start_s=exits[0].time_s)
-        yield _with_events(crash, exits[0], start)
+        yield crash.with_events(exits[0], start)
 
 
 class _Grader:
@@ -345,4 +338,4 @@ def _to_trigger(episode: Episode, fit: Fit) -> Trigger:
         end_s=episode.end_s,
         fit=fit,
     )
-    return _with_events(trigger, episode.start, episode.end)
+    return trigger.with_events(episode.start, episode.end)

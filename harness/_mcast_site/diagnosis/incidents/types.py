@@ -10,6 +10,7 @@ from datetime import UTC, datetime, timedelta
 from enum import Enum
 
 from _mcast.assumptions import Assumption
+from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.observation import Place
 from _mcast_site.facts.procedures import UnfinishedProcedure
@@ -140,6 +141,11 @@ class Timeline:
     def faults(self) -> tuple[LogEvent, ...]:
         """The events in the incidents being diagnosed (``current``), excluding clean stops and starts."""
         return tuple(event for incident in self.current for event in incident.events if not event.planned)
+
+    def next_event(self, host: str, kind: EventKind, after_s: float) -> LogEvent | None:
+        """Return the first event of a kind that a host logged after a time, or None if there is none."""
+        own = (event for event in self.events if event.where == host and event.kind is kind)
+        return next((event for event in own if (event.time_s or 0) > after_s), None)
 
     def is_excerpt(self, event: LogEvent) -> bool:
         """Return whether an event comes from a log excerpt, whose lines the user selected as relevant."""
