@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from _mcast.assumptions import AssumptionCode
+from ..algorithms import group_by
 from ..attachments import OVS
 from ..devices import Device, Port, Settings, Value
 from .defaults import bond_mode, effective_bond_options, resolve_bond, resolve_bridge
@@ -190,9 +191,7 @@ def _problem(tool: Tool, key: str, value: Value, effective: Settings) -> str:
 
 
 def _disagreement(interface: str, setting: str, values: Mapping[Tool, object]) -> Iterator[ToolDoubt]:
-    groups: dict[object, tuple[Tool, ...]] = {}
-    for tool, value in values.items():
-        groups[value] = (*groups.get(value, ()), tool)
+    groups = group_by(values, lambda tool: values[tool])
     if len(groups) > 1:
         results = ", but ".join(f"{value} with {format_tools(tools)}" for value, tools in groups.items())
         reason = (

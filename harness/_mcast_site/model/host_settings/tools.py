@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
@@ -60,6 +61,6 @@ class Tooling:
     """The interface and the line of each ``bridge-vlan-aware yes``, which ifupdown2 may allow only once."""
 
 
-def format_tools(tools: tuple[Tool, ...]) -> str:
+def format_tools(tools: Iterable[Tool]) -> str:
     """Return the names of some tools. All versions of ifupdown2 together have one name."""
     return " or ".join(tools).replace(" or ".join(IFUPDOWN2), "ifupdown2")

@@ -276,9 +276,9 @@ def find_mtu_problems(kind: EventKind, *, link_failed: bool) -> Find:
         for incident in case.timeline.current:
             events = events_of(incident, kind)
             failed = {event.link for event in events_of(incident, EventKind.LINK_DOWN)}
-            for link in dict.fromkeys(event.link for event in events):
+            for link, own in group_by(events, lambda event: event.link).items():
                 if (link in failed) == link_failed:
-                    yield _mtu_finding(case, [event for event in events if event.link == link])
+                    yield _mtu_finding(case, own)
 
     return find
 

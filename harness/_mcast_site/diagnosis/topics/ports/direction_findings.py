@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from _mcast_site.diagnosis.cause_types import FaultSite
@@ -12,6 +11,7 @@ from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import shell
 from _mcast_site.facts.hosts import KnetLink
 from _mcast_site.facts.names import join_names
+from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import ring_paths
 from ..hosts.link_directions import Delivery, LinkDirection, link_directions
 
@@ -24,13 +24,10 @@ def find_one_way_loss(case: FactIndex) -> Iterator[RuleFinding]:
         if delivery is Delivery.NONE and directions.get(direction.reverse()) is Delivery.ALL:
             lost.setdefault(direction.link, []).append(direction)
     for link, found in lost.items():
-        senders = Counter(direction.sender for direction in found)
-        receivers = Counter(direction.receiver for direction in found)
-        if len(receivers) < len(senders):
-            groups = [[item for item in found if item.receiver == node] for node in receivers]
-        else:
-            groups = [[item for item in found if item.sender == node] for node in senders]
-        for group in groups:
+        senders = group_by(found, lambda direction: direction.sender)
+        receivers = group_by(found, lambda direction: direction.receiver)
+        groups = receivers if len(receivers) < len(senders) else senders
+        for group in groups.values():
             yield _finding(case, str(link), group)
 
 

@@ -15,6 +15,7 @@ from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.facts.event_kinds import EventKind, VrrpError
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import name_nodes
+from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import describe
 from .outages import DAY_S, Outage, find_outages, harmless_places, is_recent, recent_events
 
@@ -169,10 +170,9 @@ def find_errors(cause: str, case: FactIndex) -> Iterator[Graded]:
     ]
     harmless = harmless_places(timeline)
     events = [event for event in events if event.at not in harmless]
-    for detail in dict.fromkeys(event.detail for event in reversed(events)):
+    for detail, own in group_by(reversed(events), lambda event: event.detail).items():
         if (meaning := _MEANINGS[detail]).cause != cause:
             continue
-        own = [event for event in reversed(events) if event.detail == detail]
         title = meaning.title.format(name_nodes(sorted({event.where for event in own})))
         for event in own:
             site = None if cause == _SETTINGS else FaultSite(host=event.where)
