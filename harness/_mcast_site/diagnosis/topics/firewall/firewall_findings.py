@@ -354,17 +354,11 @@ def _bridged_drops(
         }
         for bridge, count in sorted(Counter(bridge for bridge, _ in ports).items()):
             if count > 1 and not _CONTAINER_BRIDGE.match(bridge):
-                flows = (replace(flow, interface=bridge) for flow in transit_flows(case, setting))
-                drops = (firewall.drop(flow, is_bridged=True) for flow in flows)
-                if drop := next(
-                    (
-                        drop
-                        for drop in drops
-                        if drop and drop.extent not in {Extent.UNKNOWN, Extent.TRANSLATED}
-                    ),
-                    None,
-                ):
-                    yield setting, drop
+                for flow in transit_flows(case, setting):
+                    drop = firewall.drop(replace(flow, interface=bridge), is_bridged=True)
+                    if drop and drop.extent not in {Extent.UNKNOWN, Extent.TRANSLATED}:
+                        yield setting, drop
+                        break
 
 
 def _transit_flows(case: FactIndex, setting: KernelSetting) -> Iterator[HostFlow]:

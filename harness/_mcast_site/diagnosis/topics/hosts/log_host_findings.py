@@ -107,27 +107,21 @@ def _is_decisive(case: FactIndex, incident: Incident, event: LogEvent) -> bool:
     return event.kind in {EventKind.ADAPTER_HANG, EventKind.CARRIER_LOST} or not is_background
 
 
-def _finding(case: FactIndex, events: list[LogEvent]) -> RuleFinding | None:
+def _finding(case: FactIndex, events: list[LogEvent]) -> RuleFinding:
     first = events[0]
-    text, site = (
-        describe(case.timeline, first),
-        FaultSite(host=name_node(first.where), interface=first.interface),
-    )
+    site = FaultSite(host=name_node(first.where), interface=first.interface)
+    finding = RuleFinding(text=describe(case.timeline, first), facts=tuple(cite(events)), site=site)
     name, node = shlex.quote(first.interface), name_nodes([first.where])
     if first.kind is EventKind.BAD_CHECKSUM:
-        return make_finding(
-            text,
-            cite(events),
-            site=site,
+        return replace(
+            finding,
             title=f"{node or 'a host'} discards datagrams with a bad checksum",
             remedy="turn off the checksum offload of the sender's interface: ethtool -K INTERFACE tx off",
         )
     if first.kind is not EventKind.ADAPTER_HANG or not first.interface:
-        return make_finding(text, cite(events), site=site)
-    return make_finding(
-        text,
-        cite(events),
-        site=site,
+        return finding
+    return replace(
+        finding,
         title=f"the network adapter {first.interface} of {node} or its driver hangs",
         command=f"journalctl _TRANSPORT=kernel | grep -iE 'hang|watchdog|timeout|reset'; ethtool -i {name}",
         at=f"on {node}",
