@@ -17,7 +17,7 @@ from _mcast.cli.shared.progress import ProgressLine
 from _mcast.cli.shared.selection import variants
 from _mcast.cli.shared.value_types import Duration
 from _mcast.engine.runner.folder import DEFAULT_PARENT, make_parent
-from _mcast.errors import ExitCode, write_error
+from _mcast.errors import ExitCode, reporting_write_errors
 from _mcast.output import PAGE, OutputKind, check_output, check_output_folder, write_output
 from _mcast.scenario.file_names import SUFFIX, scenario_stem
 from _mcast.scenario.loader import LoadedVariant
@@ -29,7 +29,7 @@ from _mcast_site.search.audit import reproduction
 from _mcast_site.search.audit.model import AuditResult
 from ..shared.site_options import site_options
 from .audit_report import Report, format_data, format_html, format_text
-from .fix_inputs import scenario_argument, without_temporary_path
+from .fix_inputs import scenario_argument, without_temporary_paths
 
 _SCENARIO = OutputKind(name="scenario written by mcast audit", mark=reproduction.MARK)
 _HELP = """Try every single failure, and list those that stall, split or fence a corosync cluster.
@@ -126,7 +126,8 @@ def command(  # noqa: PLR0913  one parameter per option
             )
         finally:
             line.clear()
-    result = _without_temporary_paths(result)
+    doubts, others = without_temporary_paths(result.doubts), without_temporary_paths(result.assumptions)
+    result = replace(result, doubts=doubts, assumptions=others)
     kind = _SCENARIO if folder else replace(_SCENARIO, unedited_starts=(b"#",))  # .harness belongs to mcast
     commands = _write_scenarios(result, folder or _default_folder(variant), kind, [*inputs, variant.file])
     report = Report(result=result, commands=commands)
@@ -148,12 +149,6 @@ def _only_variant(argument: str) -> LoadedVariant:
     return found[0]
 
 
-def _without_temporary_paths(result: AuditResult) -> AuditResult:
-    doubts = tuple(dict.fromkeys(map(without_temporary_path, result.doubts)))
-    others = tuple(dict.fromkeys(map(without_temporary_path, result.assumptions)))
-    return replace(result, doubts=doubts, assumptions=others)
-
-
 def _default_folder(variant: LoadedVariant) -> Path:
     name = scenario_stem(variant.file.name) + ("" if variant.name == BASE else f"-{variant.name}")
     return DEFAULT_PARENT / "audit" / re.sub(r"[^\w.-]+", "-", name)
@@ -166,10 +161,8 @@ def _write_scenarios(
     commands = []
     for finding in result.findings:
         path = folder / f"{finding.failure.name}{SUFFIX}"
-        try:
+        with reporting_write_errors(folder, option="--write-scenarios DIR"):
             make_parent(folder)
-        except OSError as error:
-            raise write_error(folder, error, option="--write-scenarios DIR") from error
         if text := finding.scenario:
             write_output(path, text, kind, inputs=inputs, option="--write-scenarios")
         else:

@@ -39,7 +39,7 @@ from _mcast_site.search.fix.result import FixResult, LabProof
 from _mcast_site.search.fix.search import Fix, SearchResult
 from ..shared.site_options import site_options
 from ..shared.write_fix_option import print_next_step, write_fix_folder, write_fix_option
-from .fix_inputs import scenario_argument, without_temporary_path
+from .fix_inputs import scenario_argument, without_temporary_paths
 
 _MAX_SHOWN = 5
 _MAX_VALUE_LENGTH = 400
@@ -155,7 +155,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
                 result = _with_repetitions(result, campaign)
         _print_result(result, other, time.monotonic() - began_s, output)
         if not no_lab and (proof := _verify(result, backend).proof) is not None:
-            proof = replace(proof, assumptions=_displayed(proof.assumptions))
+            proof = replace(proof, assumptions=without_temporary_paths(proof.assumptions))
             output.conclusion(_describe_proof(proof), proof.assumptions)
             result = replace(result, proof=proof)
         _print_counterexamples(result, output)
@@ -218,7 +218,7 @@ def _print_result(result: FixResult, other: str | None, took_s: float, output: _
 
 
 def _print_counterexamples(result: FixResult, output: _Output) -> None:
-    if found := _displayed(result.counterexamples):
+    if found := without_temporary_paths(result.counterexamples):
         output.sentences((f"{result.plan.name}: UNVERIFIED", *counterexample_lines(found)))
         output.lines(accept_hint(found, result.plan.accepted))
 
@@ -230,10 +230,6 @@ def _describe_proof(proof: LabProof) -> str:
     if proof.verification is Verification.INCONCLUSIVE:
         text += "; to rely on the model alone, use --no-lab"
     return text
-
-
-def _displayed(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
-    return tuple(dict.fromkeys(map(without_temporary_path, assumptions)))
 
 
 def _with_repetitions(result: FixResult, executor: Batch) -> FixResult:
@@ -282,7 +278,7 @@ def _search(
     )
     if line is not None:
         line.clear()
-    return replace(result, assumptions=_displayed(result.assumptions))
+    return replace(result, assumptions=without_temporary_paths(result.assumptions))
 
 
 def _verify(result: FixResult, backend: str | None) -> FixResult:

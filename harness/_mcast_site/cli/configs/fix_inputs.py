@@ -1,7 +1,7 @@
 """The input of ``mcast fix`` and ``mcast audit``: a scenario, or configuration files to import."""
 
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -47,13 +47,16 @@ def scenario_argument(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS)
             raise ScenarioError(tuple(problems)) from error
 
 
-def without_temporary_path(assumption: Assumption) -> Assumption:
-    """Return the assumption with any reference to the temporary scenario file replaced by a generic label.
+def without_temporary_paths(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
+    """Return the distinct assumptions, with a generic label in place of the temporary scenario file.
 
     The user cannot open the temporary file, so its path would not be useful.
     """
-    is_temporary = Path(assumption.file).parent.name.startswith(_FOLDER_PREFIX)
-    return replace(assumption, file=_LABEL, line=0) if is_temporary else assumption
+    labelled = []
+    for assumption in assumptions:
+        is_temporary = Path(assumption.file).parent.name.startswith(_FOLDER_PREFIX)
+        labelled.append(replace(assumption, file=_LABEL, line=0) if is_temporary else assumption)
+    return tuple(dict.fromkeys(labelled))
 
 
 def _is_scenario(name: str) -> bool:
