@@ -14,7 +14,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import multicast_harness
-from _mcast.errors import write_error
+from _mcast.errors import reporting_write_errors
 from _mcast.files import replacing
 from .items import Item
 
@@ -39,14 +39,11 @@ def write_archive(collection: Collection, folder: Path) -> Path:
         names = itertools.chain([stem], (f"{stem}-{number}" for number in itertools.count(2)))
         name = next(name for name in names if not os.path.lexists(folder / f"{name}.tar.gz"))
         path = folder / f"{name}.tar.gz"
-        try:
-            with replacing(path) as file:
-                Path(file.name).chmod(0o600)
-                with tarfile.open(name, "w:gz", file, compresslevel=6) as archive:
-                    for member, text in _members(collection).items():
-                        _add(archive, f"{name}/{member}", text, collection.time)
-        except OSError as error:
-            raise write_error(path, error, option="-o DIR") from error
+        with reporting_write_errors(path, option="-o DIR"), replacing(path) as file:
+            Path(file.name).chmod(0o600)
+            with tarfile.open(name, "w:gz", file, compresslevel=6) as archive:
+                for member, text in _members(collection).items():
+                    _add(archive, f"{name}/{member}", text, collection.time)
     return path
 
 

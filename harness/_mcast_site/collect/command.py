@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from _mcast.errors import ExitCode, HarnessError, HostError, write_error
+from _mcast.errors import ExitCode, HarnessError, HostError, reporting_write_errors
 from _mcast.net.sockets.platform import require_linux
 from _mcast.text import abbreviate
 from . import agent, state
@@ -86,10 +86,8 @@ class _Output:
         self._folder = folder
         self._is_quiet = is_quiet
         self._lock = threading.Lock()
-        try:
+        with reporting_write_errors(folder, option="-o DIR"):
             folder.mkdir(parents=True, exist_ok=True)
-        except OSError as error:
-            raise write_error(folder, error, option="-o DIR") from error
 
     def progress(self, text: str) -> None:
         if not self._is_quiet:
