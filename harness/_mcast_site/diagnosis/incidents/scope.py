@@ -12,7 +12,7 @@ from _mcast_site.facts.logs import LogEvent, describe_event
 from _mcast_site.facts.text import name_nodes
 from .merge import Coverage, MergedLogs
 from .tracker import HOST_RESET
-from .types import Incident, Scope
+from .types import Incident, LinkOutage, Scope
 
 NO_EFFECT = "no node is logged as having left the cluster"
 _Pair = frozenset[str]
@@ -54,11 +54,17 @@ def localise(incident: Incident, logs: MergedLogs) -> Incident:
 
 def _failed_pairs(incident: Incident, faults: Sequence[LogEvent], logs: MergedLogs) -> list[_Pair]:
     """Return the pairs of nodes that lost contact, preferring link events to membership changes."""
-    pairs = [frozenset((outage.node, outage.peer)) for outage in incident.outages if outage.peer]
-    pairs = pairs or [frozenset((event.where, name)) for event, name in departures(faults)]
+    pairs = lost_pairs(incident.outages, faults)
     alone = [event.where for event in faults if event.kind is EventKind.NOT_JOINED]
     pairs += [frozenset((name, other)) for name in alone for other in logs.nodes]
     return [pair for pair in dict.fromkeys(pairs) if len(pair) > 1]
+
+
+def lost_pairs(outages: Sequence[LinkOutage], events: Sequence[LogEvent]) -> list[_Pair]:
+    """Return the pairs of nodes that lost a link, or else their common membership."""
+    pairs = [frozenset((outage.node, outage.peer)) for outage in outages if outage.peer]
+    faults = [event for event in events if not event.planned]
+    return pairs or [frozenset((event.where, name)) for event, name in departures(faults)]
 
 
 def departures(events: Sequence[LogEvent]) -> list[tuple[LogEvent, str]]:

@@ -15,7 +15,7 @@ from _mcast_site.facts.traffic import MAX_KNET_OVERHEAD
 from .exits import AFTER_ERROR, mark_error_exits
 from .merge import MergedLogs, merge_logs
 from .planned_changes import without_planned_changes
-from .scope import NO_EFFECT, departures, localise
+from .scope import NO_EFFECT, localise, lost_pairs
 from .tracker import Tracker
 from .types import Incident, LinkOutage, Scope, Timeline
 
@@ -262,7 +262,7 @@ def _split_at_recoveries(group: _Group) -> Iterator[_Group]:
 
 def _is_separate(earlier: _Group, later: _Group) -> bool:
     """Return whether a failure after a recovery is a new one, rather than a repetition or an effect."""
-    before, after = _lost_pairs(earlier), _lost_pairs(later)
+    before, after = (set(lost_pairs(group.outages, group.events)) for group in (earlier, later))
     is_brief = all((outage.end_s or 0) - (outage.start_s or 0) <= _BLIP_S for outage in earlier.outages)
     if not (before and after) or (is_brief and not any(event.left for event in earlier.events)):
         return False
@@ -276,13 +276,6 @@ def _is_separate(earlier: _Group, later: _Group) -> bool:
         return False  # A node can rejoin before the fencing takes effect.
     persists = bool(later.pending) or not all(outage.ended for outage in later.outages)
     return persists or not (before == after or victims.intersection(*before))
-
-
-def _lost_pairs(group: _Group) -> set[frozenset[str]]:
-    """Return the pairs of nodes that lost a link, or else their common membership."""
-    pairs = {frozenset((outage.node, outage.peer)) for outage in group.outages if outage.peer}
-    faults = [event for event in group.events if not event.planned]
-    return pairs or {frozenset((event.where, name)) for event, name in departures(faults)}
 
 
 def _conditions(event: LogEvent) -> Iterator[tuple[object, ...]]:
