@@ -1,6 +1,5 @@
-"""Decide whether the phase of LACP's timers can matter in a run, and select that phase from the seed."""
+"""Select the phase of LACP's timers from the seed, and compute the delays that another phase can cause."""
 
-from collections import Counter
 from collections.abc import Sequence
 
 from _mcast.net.protocols.link_aggregation import (
@@ -24,29 +23,11 @@ def unplanned_lacp_links(plan: Plan) -> list[LacpLink]:
     """Return the links that can be LACP members of a host's own bond, which the planner cannot vary."""
     ports = (port for port in plan.live_ports_ever if port.runs_lacp)
     adapters = {member.host for port in ports for member in port.members}
-    adapters |= _parallel_adapters(plan)
     return [
         (End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
         for host in plan.hosts
-        if host.name in adapters
+        if host.name in adapters or is_cable(host.switch)
     ]
-
-
-def _parallel_adapters(plan: Plan) -> set[str]:
-    """Return the adapters of parallel direct cables between two nodes that configure their own network."""
-    configured = {host.owner for host in plan.hosts if host.has_linux_state or host.init}
-    cabled = [host for host in plan.hosts if is_cable(host.switch) and host.owner in configured]
-    owners: dict[str, frozenset[str]] = {}
-    for host in cabled:
-        owners[host.switch] = owners.get(host.switch, frozenset()) | {host.owner}
-    counts = Counter(pair for pair in owners.values() if len(pair) == 2)
-    return {host.name for host in cabled if counts[owners[host.switch]] > 1}
-
-
-def silences_unplanned_lacp(plan: Plan) -> bool:
-    """Return whether a step drops all frames on one of the ``unplanned_lacp_links``."""
-    ends = {end for link in unplanned_lacp_links(plan) for end in link}
-    return any(impaired.is_silent and impaired.end in ends for impaired in plan.impaired_ever)
 
 
 def phase_delay_s(seed: int) -> float:

@@ -11,7 +11,7 @@ from itertools import islice
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.outcome import Outcome
-from _mcast.plan.lacp_phases import PHASES, silences_unplanned_lacp
+from _mcast.plan.lacp_phases import PHASES
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.sections.bonds import BondCase
@@ -29,7 +29,7 @@ def needs_timer_labs(outcome: Outcome) -> bool:
     plan = outcome.plan
     if outcome.status is not Status.PASSED or outcome.counterexamples:
         return False
-    return silences_unplanned_lacp(plan) or (may_time_out(plan) and _checks_programs(plan))
+    return outcome.has_silent_lacp or (may_time_out(plan) and _checks_programs(plan))
 
 
 def with_timer_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs, run: RunLab) -> Outcome:
@@ -40,7 +40,7 @@ def with_timer_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs, 
     if not needs_timer_labs(outcome):
         return outcome
     plan = outcome.plan
-    needs_kernel_bond = silences_unplanned_lacp(plan)
+    needs_kernel_bond = outcome.has_silent_lacp
     if replays := _plan_replays(Variations(variant, plan)):
         usual = replace(plan, replays_bonds=True)
         start((usual, *replays.values()))

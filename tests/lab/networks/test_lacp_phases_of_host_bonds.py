@@ -1,8 +1,12 @@
 """A pass must not rest on the phase of a kernel bond that the model cannot vary."""
 
+from dataclasses import replace
+
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.findings import Review
+from _mcast.review.bond_labs import needs_timer_labs
 from multicast_harness import LabFailure, open_lab, run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
@@ -166,8 +170,8 @@ expect: [{expectation}]
 """
 
 
-def write_direct(tmp_path, rate, steps="", expectation=""):
-    commands = [f"ip link add name bond0 up type bond miimon 100 mode 4 lacp_rate {rate}"]
+def write_direct(tmp_path, options, steps="", expectation=""):
+    commands = [f"ip link add name bond0 up type bond miimon 100 {options}"]
     commands += [f"ip link set {name} master bond0" for name in ("e1", "e2")]
     file = tmp_path / "direct.scenario.yaml"
     file.write_text(DIRECT.format(commands=", ".join(commands), steps=steps, expectation=expectation))
@@ -187,7 +191,7 @@ def seconds_until(lab, *, is_used, within):
 
 
 def test_direct_cable_meets_the_longest_outage_and_the_latest_rejoin(tmp_path):
-    with open_lab(write_direct(tmp_path, "fast"), backend="virtual", folder=tmp_path) as lab:
+    with open_lab(write_direct(tmp_path, "mode 4 lacp_rate fast"), backend="virtual", folder=tmp_path) as lab:
         lab.sleep(5)
         silenced_s = lab.now
         lab.do(silence={"from": "a.e1", "to": "b.e1"})
@@ -200,7 +204,16 @@ def test_direct_cable_meets_the_longest_outage_and_the_latest_rejoin(tmp_path):
 
 def test_outage_on_a_direct_cable_is_withheld_if_an_earlier_timeout_ends_it(tmp_path):
     step = "{at: 5s, silence: {between: [a.e1, b.e1]}}"
-    file = write_direct(tmp_path, "slow", step, "{deliver: feed, from: 6s, result: none}")
+    file = write_direct(tmp_path, "mode 4", step, "{deliver: feed, from: 6s, result: none}")
     outcome = run_scenario(file, backend="virtual", folder=tmp_path)
     assert outcome.status is Status.PASSED
     assert "lacp-timer" in [item.parameter("cause") for item in outcome.counterexamples]
+
+
+@pytest.mark.release
+def test_direct_cable_without_lacp_needs_no_further_labs(tmp_path):
+    step = "{at: 5s, silence: {between: [a.e1, b.e1]}}"
+    file = write_direct(tmp_path, "mode active-backup", step, "{deliver: feed, from: 6s, result: none}")
+    outcome = run_scenario(file, backend="virtual", folder=tmp_path)
+    assert outcome.status is Status.PASSED
+    assert not needs_timer_labs(replace(outcome, review=Review()))

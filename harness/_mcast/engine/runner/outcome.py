@@ -61,6 +61,8 @@ class Outcome:
     """A description of a crash, an unexpected exit or forbidden output, which a retry must not cancel."""
     is_pass_doubtful: bool = False
     """Whether a stall of the test host can have produced an expected symptom, or shortened a fault."""
+    has_silent_lacp: bool = False
+    """Whether a step has silenced an LACP member of a bond that a host has created itself."""
     is_timed_out: bool = False
     """Whether the lab was stopped because it exceeded its time limit. ``error`` is then set."""
     retries: int = 0

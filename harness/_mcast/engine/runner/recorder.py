@@ -17,7 +17,15 @@ from typing import Protocol
 
 import multicast_harness
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.observations.model import Ended, HostDisturbance, Phase, Record, Remark, Started
+from _mcast.analysis.observations.model import (
+    Ended,
+    HostDisturbance,
+    Phase,
+    PortState,
+    Record,
+    Remark,
+    Started,
+)
 from _mcast.analysis.verdicts.crashes import describe_crashes
 from _mcast.analysis.verdicts.host_load import describe_aborts
 from _mcast.analysis.verdicts.judge import judge_expectation, judge_history, overall
@@ -26,6 +34,7 @@ from _mcast.analysis.verdicts.stalls import describe_stall, may_pass_through_sta
 from _mcast.errors import HarnessError, HostError, LabError
 from _mcast.plan.neighbours import resolves_neighbours
 from _mcast.plan.serialize.text import digest
+from _mcast.plan.types.live_ports import PortStatus
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.real_programs import runs_real_programs
 from _mcast.scenario.source.duration import format_elapsed
@@ -117,6 +126,7 @@ class RunMonitor:
         self._real_s = 0.0
         self._impaired: list[HostDisturbance] = []
         self._remarks: list[str] = []
+        self._has_silent_lacp = False
 
     def run(self, options: Options) -> HarnessError | None:
         """Run the backend to completion. Return the error that aborted the run, if any."""
@@ -163,6 +173,8 @@ class RunMonitor:
                 self._progress(record.at_s)
             case Remark():
                 self._remarks.append(record.text)
+            case PortState(state=PortStatus.SILENT.value):
+                self._has_silent_lacp = True
             case _:
                 self._progress(record.at_s)
 
@@ -241,6 +253,7 @@ class RunMonitor:
             fault=fault,
             fault_cause=fault_cause,
             is_pass_doubtful=is_pass_doubtful,
+            has_silent_lacp=self._has_silent_lacp,
             remarks=(*self._remarks, *missing),
         )
 

@@ -21,6 +21,8 @@ class PortStatus(Enum):
     """The member link has a carrier, but the bond does not use it yet."""
     EXPIRED = "expired"
     """One end of the member link receives no LACPDUs."""
+    SILENT = "silent"
+    """A step has silenced the link of an adapter that runs LACP. The record's port is that adapter."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

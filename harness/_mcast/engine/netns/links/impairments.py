@@ -7,7 +7,7 @@ virtual time, so that all backends share one definition of each impairment. If a
 with ``ip link``, the far end keeps its carrier.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
 
 from _mcast.errors import HostRefusedError
@@ -72,9 +72,16 @@ class ImpairedLinks:
         if observed or any(end.is_silent for end in plan.impaired_ever):  # a test can add any step
             for link in (*self._planned_lacp_links(), *unplanned_lacp_links(plan)):
                 self._lacp_links |= dict.fromkeys(link, link)
-        self.lacp_delay_s = phase_delay_s(plan.seed) if self._lacp_links else 0.0
-        """The time for which the lab must wait after LACP has converged, to reach the phase of its seed."""
+        self._has_worst_phase = not phase_delay_s(plan.seed)
+        self.on_lacp_silence: Callable[[str], None] = lambda _: None
+        """Called with the name of an adapter whose link falls silent while the host's own bond runs LACP."""
         self._watch_lacp(self._lacp_links)
+
+    @property
+    def lacp_delay_s(self) -> float:
+        """The time for which the lab must wait after LACP has converged, to reach the phase of its seed."""
+        runs_lacp = any(map(self._lacpdus.fast_rates, self._lacp_links.values()))
+        return phase_delay_s(self._plan.seed) if runs_lacp else 0.0
 
     def _planned_lacp_links(self) -> Iterator[LacpLink]:
         for bond in self._plan.bonds:
@@ -94,9 +101,11 @@ class ImpairedLinks:
         for link in dict.fromkeys(self._lacp_links[end] for end in changed):
             current = (changed.get(end) or self._active.get(end) for end in link)
             if silent := [impaired.end for impaired in current if impaired and impaired.is_silent]:
-                self._silences.begin(link, silent, delays_timeout=not self.lacp_delay_s)
+                self._silences.begin(link, silent, delays_timeout=self._has_worst_phase)
+                if link[0] not in self._members and self._lacpdus.fast_rates(link):
+                    self.on_lacp_silence(link[0].device)
             else:  # the review varies the rejoins of a run without programs
-                self._silences.end(link, delays_rejoin=self._is_observed and not self.lacp_delay_s)
+                self._silences.end(link, delays_rejoin=self._is_observed and self._has_worst_phase)
         for impaired in interfaces:
             self._set_interface(impaired)
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import IPv6Address
 
-from _mcast.analysis.observations.model import HostDisturbance, Remark
+from _mcast.analysis.observations.model import HostDisturbance, PortState, Remark
 from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
 from _mcast.net.protocols.dialect import Dialect
@@ -22,7 +22,7 @@ from _mcast.net.wire.membership import Address
 from _mcast.plan.settings.hosts import igmp_querier, sort_by_querier_address
 from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.implementations import Made
-from _mcast.plan.types.live_ports import LivePort
+from _mcast.plan.types.live_ports import LivePort, PortStatus
 from _mcast.plan.types.model import Action, End, Forgery, ImpairedEnd, Plan, PlanHost, PlanStream, PlanSwitch
 from _mcast.plan.types.partitions import Partition
 from ..external.ports import ExternalPort
@@ -125,6 +125,7 @@ class Devices:
         for text in self._real.remarks():
             self._emit(Remark(at_s=0.0, text=text))
         self._cables = ImpairedLinks(self._plan, self._fabric, self._loop, observed=self.runs_user_programs)
+        self._cables.on_lacp_silence = self._record_lacp_silence
         self._neighbours.add_to(tuple(host.name for host in self._plan.hosts))
         factory = DriverFactory(
             plan=self._plan,
@@ -522,6 +523,9 @@ class Devices:
                 self._emit(Remark(at_s=self._clock.now(), text=_LATE_REJOIN))
             self._live_ports.update()
             self._bonds.suspend_expired(self._cables)
+
+    def _record_lacp_silence(self, adapter: str) -> None:
+        self._emit(PortState(at_s=self._clock.now(), port=adapter, state=PortStatus.SILENT.value))
 
     def partition(self, partitions: Sequence[Partition]) -> None:
         """Replace the active partitions."""
