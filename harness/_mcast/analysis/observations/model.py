@@ -470,7 +470,8 @@ class PortState:
 
     ``state`` is the value of a ``PortStatus``. ``member`` is the adapter, if the record is about one member
     link of a port-channel, or a VLAN such as ``sw1.20`` that blocks while the port's other VLANs forward. It
-    is "LACP" if the port of a ``bond`` has lost or regained its last usable member.
+    is "LACP" if the port of a ``bond`` has lost or regained its last usable member. A "silent" port is an
+    adapter whose LACP link a step has silenced.
     """
 
     at_s: float
