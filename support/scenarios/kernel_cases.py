@@ -133,7 +133,8 @@ KERNEL_CASES = {
         duration: 130s
         network:
           switches: {br0: {querier: on}}
-          nodes: {src: {on: br0}, rx: {bond: {mode: 802.3ad, on: [br0, br0]}}}
+          # Without the updelay, the query that the bridge sends at link-up can reach the host by chance.
+          nodes: {src: {on: br0}, rx: {bond: {mode: 802.3ad, on: [br0, br0], updelay: 2s}}}
         traffic: {feed: {group: 239.1.1.1, senders: src, receivers: rx}}
         timeline: [{at: 50s, link_down: rx}, {at: 70s, link_up: rx}]
         expect:
