@@ -10,6 +10,7 @@ from _mcast.net.sockets.packet import Frame, Tap
 from _mcast.net.wire.ethernet import ETHERTYPE_SLOW_PROTOCOLS
 from _mcast.plan.lacp_phases import LacpLink
 from _mcast.plan.types.model import End
+from ..linux.layers import LACP_DEFAULTED, LACP_EXPIRED, LACP_SHORT_TIMEOUT
 from ..linux.link_states import carrier_changes, get_link
 from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket, RefusedError
@@ -19,14 +20,13 @@ _MAX_AGE_S = 35.0
 """The age of the last LACPDU above which a link no longer runs LACP. The slow interval is 30 s."""
 _ACTOR_STATE = 32
 """The offset of the sender's state in an LACPDU."""
-_SHORT_TIMEOUT, _DEFAULTED, _EXPIRED = 0x02, 0x40, 0x80
 
 LACPDU: Rule = (payload((12, 2), base=Base.LINK), compare(ETHERTYPE_SLOW_PROTOCOLS.to_bytes(2)))
 DEFAULTED_LACPDU: Rule = (
     *LACPDU,
     payload((_ACTOR_STATE, 1), base=Base.LINK),
-    mask(bytes((_DEFAULTED | _EXPIRED,))),
-    compare(bytes((_DEFAULTED,))),
+    mask(bytes((LACP_DEFAULTED | LACP_EXPIRED,))),
+    compare(bytes((LACP_DEFAULTED,))),
 )
 """Matches the LACPDUs of an end that has given up its partner and no longer retries."""
 
@@ -63,7 +63,7 @@ class LastLacpdus:
     def fast_rates(self, link: LacpLink) -> list[bool]:
         """Return whether each end requests the fast rate. The list is empty unless both ends run LACP."""
         frames = filter(None, map(self._recent, link))
-        rates = [bool(frame.data[_ACTOR_STATE] & _SHORT_TIMEOUT) for frame in frames]
+        rates = [bool(frame.data[_ACTOR_STATE] & LACP_SHORT_TIMEOUT) for frame in frames]
         return rates if len(rates) == len(link) else []
 
     def carrier_changes(self, link: LacpLink) -> int:

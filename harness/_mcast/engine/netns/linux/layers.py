@@ -62,7 +62,8 @@ _VALIDATIONS = ("none", "active", "backup", "all", "filter", "filter_active", "f
 """The values of three bond options, in the order of their numbers."""
 _MII_STATUS, _ACTOR_PORT_STATE, _PARTNER_PORT_STATE = 2, 7, 8
 _LINK_UP, _LINK_BACK = b"\0", b"\3"
-_COLLECTING_AND_DISTRIBUTING, _DEFAULTED_OR_EXPIRED = 0x30, 0xC0
+LACP_SHORT_TIMEOUT, LACP_DEFAULTED, LACP_EXPIRED = 0x02, 0x40, 0x80
+_COLLECTING_AND_DISTRIBUTING = 0x30
 """Bits of the LACP port state (IEEE 802.1AX section 6.4.2.3)."""
 _CREATE = NLM_F_CREATE | NLM_F_EXCL
 _IFLA_BR_MULTI_BOOLOPT = 46
@@ -291,7 +292,7 @@ class BondMember:
     @property
     def is_expired(self) -> bool:
         """Whether one end misses LACPDUs."""
-        return any(state & _DEFAULTED_OR_EXPIRED for state in self._lacp_states())
+        return any(state & (LACP_DEFAULTED | LACP_EXPIRED) for state in self._lacp_states())
 
     @property
     def awaits_link_monitor(self) -> bool:
