@@ -1,7 +1,6 @@
 """``mcast up``: build a scenario's network as a persistent lab."""
 
 import shlex
-import sys
 from dataclasses import replace
 
 import click
@@ -98,11 +97,8 @@ def command(
         allow_host_control=allow_host_control,
         allow_programs=allow_programs,
     )
-    line = ProgressLine(sys.stderr, 1)
-    try:
+    with ProgressLine() as line:
         lab = start_lab(request, line.listen)
-    finally:
-        line.clear()
     for error in lab.boot_errors:
         click.echo(f"warning: {error}", err=True)
     click.echo(_summary(lab.name, plan, variant))

@@ -1,7 +1,6 @@
 """``mcast report``: render run folders as one HTML file."""
 
 import os
-import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -133,7 +132,7 @@ def _current_folders(runs: tuple[Path, ...]) -> Iterator[Path]:
 def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
     """Load the runs from their folders. An unreadable folder is reported on stderr and skipped."""
     run_folders = tuple(dict.fromkeys(_current_folders(runs)))
-    line = ProgressLine(sys.stderr, len(run_folders))
+    line = ProgressLine(total=len(run_folders))
     for number, folder in enumerate(run_folders):
         line.set_progress(number, folder.name)
         try:

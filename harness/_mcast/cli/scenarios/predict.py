@@ -1,7 +1,6 @@
 """``mcast predict``: compute verdicts with the model, without a lab, a kernel or privileges."""
 
 import os
-import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -94,7 +93,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     results = Results(
         wants_json=wants_json, quiet=quiet, given=given, strict=strict, all_assumptions=show_all
     )
-    line = ProgressLine(sys.stderr, len(chosen))
+    line = ProgressLine(total=len(chosen))
     backends.preload(backends.MODEL)
     found = in_index_order(answers(answer, len(chosen), jobs=None if folder is None else 1))
     for plan in chosen:

@@ -1,7 +1,6 @@
 """``mcast run``: build, run and evaluate labs concurrently."""
 
 import shlex
-import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -215,7 +214,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         _announce_real_time(list(requests.values()), files, allow_programs=allow_programs)
         warn(chosen.values())
     requests = {key: with_chosen_lab(request) for key, request in requests.items()}
-    line = ProgressLine(sys.stderr, len(requests))
+    line = ProgressLine(total=len(requests))
 
     def listen(event: Event) -> None:
         line.listen(event)

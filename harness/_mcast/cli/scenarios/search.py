@@ -1,7 +1,6 @@
 """``mcast search``: find a sequence of faults that violates a scenario's expectations."""
 
 import json
-import sys
 from typing import Any
 
 import click
@@ -121,12 +120,11 @@ def command(*, wants_json: bool, strict: bool, show_all: bool, **options: Any) -
         shrink_schedules=options.pop("shrink_schedules"),
         shrink_seconds=options.pop("shrink_budget"),
     )
-    line = ProgressLine(sys.stderr, 1)
 
     def note_real_time() -> None:
         note_missing_kernel("each schedule runs in real time and cannot be replayed exactly")
 
-    try:
+    with ProgressLine() as line:
         result = search_faults(
             faults=faults,
             budget=budget,
@@ -134,8 +132,6 @@ def command(*, wants_json: bool, strict: bool, show_all: bool, **options: Any) -
             on_real_time=note_real_time,
             **options,
         )
-    finally:
-        line.clear()
     result.strict = strict
     text = result.text(all_assumptions=show_all)
     click.echo(json.dumps(result.as_data(), indent=2) if wants_json else text)

@@ -1,7 +1,6 @@
 """``mcast what-if``: predict every combination of settings and tabulate the outcomes."""
 
 import json
-import sys
 
 import click
 
@@ -106,7 +105,7 @@ def command(
             "or 2..64*2"
         )
     with predicting.campaign() as campaign:
-        found, code = _predict_all(questions, ProgressLine(sys.stderr, size), campaign)
+        found, code = _predict_all(questions, ProgressLine(total=size), campaign)
     if not all(answered.is_refused for answered in found):
         _print(found, "json" if wants_json else form, all_assumptions=show_all or wants_all)
     return _report_rejections(found, code)

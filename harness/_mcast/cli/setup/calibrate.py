@@ -5,7 +5,6 @@ import math
 import os
 import re
 import signal
-import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from datetime import datetime
@@ -204,7 +203,7 @@ def _calibrate(
     # These modules can be imported only on Linux.
     from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415
 
-    line = ProgressLine(sys.stderr, 1)
+    line = ProgressLine()
 
     def confirm(survey: Survey) -> bool:
         line.clear()

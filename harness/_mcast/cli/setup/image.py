@@ -1,7 +1,6 @@
 """``mcast image``: prepare, list and remove the images that nodes run from."""
 
 import json
-import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from pathlib import Path
@@ -50,12 +49,10 @@ def prepare(arguments: tuple[str, ...], refresh: bool) -> ExitCode:
     if not sources:
         click.echo("these scenarios use no images", err=True)
         return ExitCode.NOTHING
-    line = ProgressLine(sys.stderr, 1)
+    line = ProgressLine()
     for source in dict.fromkeys(sources):
-        try:
+        with line:
             image = preparation.prepare(source, Path(), line.set_activity, refresh=refresh)
-        finally:
-            line.clear()
         click.echo(f"{_abbreviate(image.digest)}  {source}")
     return ExitCode.PASSED
 

@@ -1,6 +1,5 @@
 """``mcast kernel``: build and list kernels for the ``virtual`` backend."""
 
-import sys
 import time
 from pathlib import Path
 
@@ -48,12 +47,9 @@ def build(source: Path | None, jobs: int | None) -> ExitCode:
 
     If build tools or the kernel source are missing, the command names the packages to install.
     """
-    line = ProgressLine(sys.stderr, 1)
     began_s = time.monotonic()
-    try:
+    with ProgressLine() as line:
         kernel = building.build(source, jobs or cores(), line.set_activity)
-    finally:
-        line.clear()
     click.echo(f"built Linux {kernel.release} in {time.monotonic() - began_s:.0f} s: {kernel.path}")
     return ExitCode.PASSED
 

@@ -3,7 +3,6 @@ behaviour differs.
 """
 
 import json
-import sys
 import tempfile
 from pathlib import Path
 
@@ -97,7 +96,7 @@ def _run(wanted: dict[str, Profile], folder: Path, jobs: int | None) -> list[tab
             requests[_key(profile, situation)] = RunRequest(
                 plan=plan, backend=backend.name, parent=runs, max_delay_s=_MAX_DELAY_S
             )
-    line = ProgressLine(sys.stderr, len(requests))
+    line = ProgressLine(total=len(requests))
     rows: list[table.Row] = []
     with Pool(jobs=jobs, listen=line.listen) as pool:
         for key, request in requests.items():

@@ -6,8 +6,9 @@ heartbeat repeats the latest activity. The seconds count from the start of the c
 
 import os
 import shutil
+import sys
 import time
-from typing import TextIO, assert_never
+from typing import Self, TextIO, assert_never
 
 import click
 
@@ -31,13 +32,13 @@ def announce(message: str) -> None:
 
 
 class ProgressLine:
-    """Displays the progress of ``total`` runs."""
+    """Displays the progress of ``total`` runs. As a context manager, it erases the line on exit."""
 
-    def __init__(self, stream: TextIO, total: int) -> None:
-        self._stream = stream
+    def __init__(self, stream: TextIO | None = None, total: int = 1) -> None:
+        self._stream = sys.stderr if stream is None else stream
         self._total = total
         self._quiet = is_quiet()
-        self._rewrites = stream.isatty() and os.environ.get("TERM") != "dumb"
+        self._rewrites = self._stream.isatty() and os.environ.get("TERM") != "dumb"
         self._began_s = time.monotonic()
         self._origin_s = self._began_s if HEARTBEAT.began_s is None else HEARTBEAT.began_s
         self._shown_s = self._began_s
@@ -45,6 +46,12 @@ class ProgressLine:
         self._doing: dict[str, str] = {}
         self._activity = ""
         self._drawn = False
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.clear()
 
     def listen(self, event: Event) -> None:
         """Update the progress display in response to a run event."""

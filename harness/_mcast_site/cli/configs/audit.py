@@ -3,7 +3,6 @@
 import json
 import re
 import shlex
-import sys
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -109,11 +108,11 @@ def command(  # noqa: PLR0913  one parameter per option
         check_output(html, PAGE, inputs=inputs, option="--html")
     if folder is not None:
         check_output_folder(folder, inputs=inputs, option="--write-scenarios", replaces=False)
-    line = ProgressLine(sys.stderr, 0)
+    line = ProgressLine(total=0)
     # Unlike the other site options, --fencing also applies to a scenario.
     with scenario_argument(files, parse_site_options(**site)) as argument, predicting.campaign() as batch:
         variant = _only_variant(argument)
-        try:
+        with line:
             result = audit(
                 variant,
                 cluster=cluster,
@@ -124,8 +123,6 @@ def command(  # noqa: PLR0913  one parameter per option
                 executor=batch,
                 on_progress=lambda done, total, doing: line.set_progress(done, doing, total=total),
             )
-        finally:
-            line.clear()
     doubts, others = without_temporary_paths(result.doubts), without_temporary_paths(result.assumptions)
     result = replace(result, doubts=doubts, assumptions=others)
     kind = _SCENARIO if folder else replace(_SCENARIO, unedited_starts=(b"#",))  # .harness belongs to mcast

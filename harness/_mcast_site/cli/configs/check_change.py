@@ -1,7 +1,6 @@
 """``mcast check-change``: check a configuration change before it is rolled out."""
 
 import json
-import sys
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -133,25 +132,22 @@ def command(  # noqa: PLR0913  one parameter for each option that the command it
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
     if options["strict"]:
         alternatives = alternatives_limit(alternatives, strict=True)
-    progress = ProgressLine(sys.stderr, 1)
+    progress = ProgressLine()
 
     def on_progress(step: str) -> None:
         progress.listen(PhaseEntered(key="check-change", phase=step, real_s=0.0))
 
-    try:
-        with usage_errors(), predicting.campaign() as campaign:
-            report = check_change(
-                **options,
-                write_scenario=scenario,
-                platform=platform or "",
-                network_tool=network_tool or "",
-                alternatives=alternatives or 0,
-                executor=campaign,
-                on_progress=on_progress,
-                on_inputs=partial(check_reports, outputs),
-            )
-    finally:
-        progress.clear()
+    with progress, usage_errors(), predicting.campaign() as campaign:
+        report = check_change(
+            **options,
+            write_scenario=scenario,
+            platform=platform or "",
+            network_tool=network_tool or "",
+            alternatives=alternatives or 0,
+            executor=campaign,
+            on_progress=on_progress,
+            on_inputs=partial(check_reports, outputs),
+        )
     warn_of_unused_acceptances(report.unmatched, report.unmatched_losses)
     if wants_json:
         click.echo(json.dumps(report.as_data(), indent=2))

@@ -1,7 +1,6 @@
 """``mcast fix``: find the smallest changes that fix a network, and verify the best one in a lab."""
 
 import json
-import sys
 import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
@@ -254,7 +253,7 @@ def _search(
     def on_progress(size: int, number: int, of: int) -> None:
         nonlocal line
         if line is None or number == 0:
-            line = ProgressLine(sys.stderr, of)
+            line = ProgressLine(total=of)
         line.set_progress(number, f"sets of {size} changes" if size > 1 else "single changes")
 
     def on_fix(fix: Fix) -> None:
@@ -283,12 +282,9 @@ def _search(
 
 def _verify(result: FixResult, backend: str | None) -> FixResult:
     """Verify the best fix in a lab while showing progress."""
-    line = ProgressLine(sys.stderr, 1)
-    line.set_activity("verifying the fix in a lab")
-    try:
+    with ProgressLine() as line:
+        line.set_activity("verifying the fix in a lab")
         return verify_fix(result, backend=backend)
-    finally:
-        line.clear()
 
 
 def _conclusion(plan: Plan, found: SearchResult, took_s: float) -> str:

@@ -1,7 +1,6 @@
 """``mcast rehearse``: perform a rollout in a replica of the site, and print its runbook."""
 
 import json
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -151,7 +150,7 @@ def command(
         if steps_folder is not None:
             check_output_folder(steps_folder, inputs=inputs, option="--write-steps")
 
-    progress = ProgressLine(sys.stderr, 1)
+    progress = ProgressLine()
 
     def on_preliminary(predicted: Rehearsal) -> None:
         progress.clear()
@@ -174,19 +173,16 @@ def command(
         _report_incomplete(scenario, "scenario")
         _report_incomplete(steps_folder, "runbook")
 
-    try:
-        with usage_errors():
-            result = rehearse(
-                **options,
-                lab=not no_lab,
-                write_scenario=booted_test,
-                on_progress=progress.set_activity,
-                on_inputs=check_outputs,
-                on_preliminary=on_preliminary,
-                on_incomplete=on_incomplete,
-            )
-    finally:
-        progress.clear()
+    with progress, usage_errors():
+        result = rehearse(
+            **options,
+            lab=not no_lab,
+            write_scenario=booted_test,
+            on_progress=progress.set_activity,
+            on_inputs=check_outputs,
+            on_preliminary=on_preliminary,
+            on_incomplete=on_incomplete,
+        )
     report(result)
     with _runbook_on_error(result, is_printed=wants_json or show_all):
         for file in scenarios:

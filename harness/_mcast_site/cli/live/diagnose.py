@@ -2,7 +2,6 @@
 
 import gc
 import json
-import sys
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -99,7 +98,7 @@ def command(  # noqa: PLR0913  one parameter per option
     if fix_folder is not None:
         check_output_folder(fix_folder, inputs=inputs, option="--write-fix")
     gc.enable()  # parsing and simulation need the garbage collector
-    progress = ProgressLine(sys.stderr, 1)
+    progress = ProgressLine()
 
     def on_preliminary(predicted: Case) -> None:
         progress.clear()
@@ -111,21 +110,19 @@ def command(  # noqa: PLR0913  one parameter per option
         progress.set_activity("starting a lab")
 
     try:
-        case = diagnose_case(
-            files,
-            within_s=within_s,
-            lab=not no_lab,
-            lab_within_s=lab_within_s,
-            **site,
-            on_progress=progress.set_activity,
-            on_preliminary=on_preliminary,
-        )
+        with progress:
+            case = diagnose_case(
+                files,
+                within_s=within_s,
+                lab=not no_lab,
+                lab_within_s=lab_within_s,
+                **site,
+                on_progress=progress.set_activity,
+                on_preliminary=on_preliminary,
+            )
     except CaseInterrupt as interrupt:
-        progress.clear()
         _print(interrupt.case, wants_json=wants_json, show_all=show_all)
         raise
-    finally:
-        progress.clear()
     is_missing = False
     if fix_folder is None:
         _print(case, wants_json=wants_json, show_all=show_all)
@@ -181,12 +178,11 @@ def _check_outputs(html: Path | None, scenario: Path | None, inputs: list[Path])
 
 
 def _scenario_text(case: Case) -> str:
-    progress = ProgressLine(sys.stderr, 1)
     warnings: list[str] = []
     try:
-        return case.as_scenario(on_progress=progress.set_activity, on_warning=warnings.append)
+        with ProgressLine() as progress:
+            return case.as_scenario(on_progress=progress.set_activity, on_warning=warnings.append)
     finally:
-        progress.clear()
         for warning in warnings:
             click.echo(f"warning: {warning}", err=True)
 

@@ -52,6 +52,18 @@ def test_terminal_progress_rewrites_one_line(clock: list[float]) -> None:
     )
 
 
+def test_context_manager_erases_the_line_after_an_error(clock: list[float]) -> None:
+    stream = Terminal()
+    line = ProgressLine(stream)
+    clock[0] += 2.0
+    line.set_activity("building")
+
+    with pytest.raises(KeyboardInterrupt), line:
+        raise KeyboardInterrupt
+
+    assert stream.getvalue() == "\r\033[K2 s: building\r\033[K"
+
+
 def test_non_terminal_progress_prints_periodic_plain_lines(clock: list[float]) -> None:
     stream = io.StringIO()
     line = ProgressLine(stream, 1)
