@@ -15,6 +15,7 @@ from _mcast.errors import HostError, write_error
 from _mcast.files import replacing
 from _mcast.net.wire.pcap import SIGNATURE
 from _mcast.output import OutputKind, check_output
+from ..shared.common import as_bad_parameter
 from ..shared.lab_options import lab_option
 
 _EXAMPLES = """Capture traffic in both directions on a node's interface or a switch port, until you press
@@ -55,10 +56,8 @@ def _capture_to(path: Path, capture: Callable[[], int]) -> int:
     A new file grows while the capture runs. An existing file is replaced when the capture ends, unless the
     capture failed before it wrote a frame.
     """
-    try:
+    with as_bad_parameter(HostError, "--write"):
         check_output(path, _KIND, option="--write")
-    except HostError as error:
-        raise click.BadParameter(str(error), param_hint="--write") from error
     try:
         is_new = not path.exists()
         with path.open("wb") if is_new else replacing(path) as file:

@@ -71,10 +71,8 @@ def command(file: str, output: Path, form: str | None, at: float | None) -> Exit
         click.echo(text, nl=False)
         return ExitCode.PASSED
     kind = replace(_KIND, checksum_line=b"// %b") if form == "dot" else _KIND
-    try:
+    with common.as_bad_parameter(HostError, "-o"):
         write_output(output, text, kind, inputs=run_inputs(split(file)[0]), option="-o")
-    except HostError as error:
-        raise click.BadParameter(str(error), param_hint="-o") from error
     click.echo(f"{output}: wrote the network diagram of {plan.name}", err=True)
     return ExitCode.PASSED
 

@@ -284,10 +284,8 @@ def _backend_pair(backend: str | None, compare: str) -> tuple[str | None, str, b
     primary backend. None stands for the lab of each scenario. Raises UsageError if the two backends cannot be
     compared.
     """
-    try:
+    with common.as_bad_parameter(ValueError, "--compare"):
         lab, other, leads = order_backends(backend or backends.AUTO, compare)
-    except ValueError as error:
-        raise click.BadParameter(str(error), param_hint="--compare") from error
     return (lab if leads else backend), other, leads
 
 

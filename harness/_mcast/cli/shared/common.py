@@ -1,5 +1,7 @@
 """The options that many commands have. A command may replace their ``help``."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -72,6 +74,15 @@ speed_option = partial(
     help="Override the scenario's time compression factor.",
 )
 folder_option = partial(click.option, "--folder", type=OUTPUT_FOLDER, help="Where to create the run folders.")
+
+
+@contextmanager
+def as_bad_parameter(error_type: type[Exception], parameter: str) -> Iterator[None]:
+    """Report an error of the given type as an invalid value of an option or an argument."""
+    try:
+        yield
+    except error_type as error:
+        raise click.BadParameter(str(error), param_hint=parameter) from error
 
 
 def report_unwritten(path: Path, content: str, reason: object) -> None:

@@ -21,6 +21,7 @@ from _mcast.scenario.ownership import MISNAMED, describe_skipped_files, is_misna
 from _mcast.scenario.source import closest
 from _mcast.scenario.variant_path import split
 from .bundled import find_bundled_copy
+from .common import as_bad_parameter
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -98,18 +99,14 @@ def warn(found: Iterable[Plan]) -> None:
 
 def capture(text: str) -> tuple[str, str]:
     """Parse an argument such as ``sw1:p3`` into switch and port. Raises BadParameter."""
-    try:
+    with as_bad_parameter(ArgumentError, "--pcap"):
         return parse_port(text)
-    except ArgumentError as error:
-        raise click.BadParameter(str(error), param_hint="--pcap") from None
 
 
 def resolve_captures(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple[tuple[str, str], ...]:
     """Resolve the ports to capture. Raises BadParameter if the plan has no such port."""
-    try:
+    with as_bad_parameter(ArgumentError, "--pcap"):
         return resolve_ports(plan, captures)
-    except ArgumentError as error:
-        raise click.BadParameter(str(error), param_hint="--pcap") from None
 
 
 def find_scenario_files(path: Path) -> Iterator[Path]:

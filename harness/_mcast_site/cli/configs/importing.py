@@ -170,18 +170,14 @@ def import_argument_files(files: tuple[str, ...], options: SiteOptions) -> str:
 
     Raises BadParameter or ScenarioError.
     """
-    try:
+    with common.as_bad_parameter(InputFileError, "FILE"):
         return imported_text(files, options)
-    except InputFileError as error:
-        raise click.BadParameter(str(error), param_hint="FILE") from error
 
 
 def _read_inputs(files: tuple[str, ...], options: SiteOptions) -> Site:
     """Parse the input files. Raises BadParameter or ScenarioError."""
-    try:
+    with common.as_bad_parameter(InputFileError, "FILE"):
         return read_inputs(files, options)
-    except InputFileError as error:
-        raise click.BadParameter(str(error), param_hint="FILE") from error
 
 
 def _is_earlier_output(name: str, output: Path) -> bool:
