@@ -76,6 +76,11 @@ class PortRestriction(Enum):
     LAG_DOWN = "lag-down"
     LAG_DEGRADED = "lag-degraded"
 
+    @property
+    def is_multicast_filter(self) -> bool:
+        """Whether the setting drops IGMP or multicast, or may do so."""
+        return self in {PortRestriction.DROPS_IGMP, PortRestriction.DROPS_MULTICAST, PortRestriction.MAY_DROP}
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PortProblem(Fact):

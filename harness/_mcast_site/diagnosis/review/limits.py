@@ -19,7 +19,6 @@ from ..topics.firewall.firewalls import drops_cluster_traffic
 from ..traffic import MAX_FLOWS
 from .health import shows_all_members
 
-_FILTERS = frozenset({PortRestriction.DROPS_IGMP, PortRestriction.DROPS_MULTICAST, PortRestriction.MAY_DROP})
 _MIN_COVERED_S = 86400.0
 """The period before its end that a shortened log must cover completely to allow "no fault found"."""
 
@@ -85,7 +84,7 @@ def guess_gaps(case: FactIndex) -> Iterator[Gap]:
     restricted = {
         fact.where
         for fact in case.all(PortProblem)
-        if not fact.is_ample_limit and fact.restriction in _FILTERS
+        if not fact.is_ample_limit and fact.restriction.is_multicast_filter
     }
     for switch, table in cabling.switches.items():
         nodes = join_names(cabling.located_by_description(switch))

@@ -29,7 +29,6 @@ from .restrictions import port_problems, vlan_list
 
 _DERIVED_GROUPS = "239.192.0.0/16"
 """The address range from which corosync derives its multicast group if no group is configured."""
-_FILTERS = frozenset({PortRestriction.DROPS_IGMP, PortRestriction.DROPS_MULTICAST, PortRestriction.MAY_DROP})
 _NO_LINK = frozenset({PortRestriction.SHUT_DOWN, PortRestriction.NOT_SWITCHING})
 _LAG_STATES = frozenset(
     {PortRestriction.LAG_NOT_FORMED, PortRestriction.LAG_DOWN, PortRestriction.LAG_DEGRADED}
@@ -225,7 +224,7 @@ def is_irrelevant(case: FactIndex, fact: PortProblem | TrunkLacks) -> bool:
     if isinstance(fact, PortProblem) and fact.restriction in _LAG_STATES:
         return _is_irrelevant_lag(case, fact)
     if case.is_healthy and (
-        case.traffic.is_unicast or isinstance(fact, TrunkLacks) or fact.restriction not in _FILTERS
+        case.traffic.is_unicast or isinstance(fact, TrunkLacks) or not fact.restriction.is_multicast_filter
     ):
         return True
     if not cabling.attachments or not all(entry.is_exact for entry in cabling.attachments):
