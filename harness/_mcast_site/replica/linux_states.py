@@ -5,7 +5,7 @@ from typing import Any
 
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.testing.scenario_data import BlockList, OneLine, variant_changes
-from .kernel_state.model import HostChange, HostState, changes_to
+from .kernel_state.model import HostChange, HostState, changes_to, commands_by_host
 from .site_replica import SiteReplica
 
 Section = dict[str, Any]
@@ -30,14 +30,14 @@ class LinuxStates:
         for name, node in section["nodes"].items():
             state_names = self._store_states(name, changes, label)
             node["linux"] = OneLine(node["linux"], state=list(state_names.values()))
-            if commands := _commands(name, changes):
+            if commands := commands_by_host(changes).get(name):
                 node["linux"]["commands"] = format_commands(commands)
         return section
 
     def apply(self, changes: Sequence[HostChange], label: str) -> Iterator[Section]:
         """Yield the steps that make some changes on the running hosts."""
         for name in _hosts(changes):
-            commands = _commands(name, changes)
+            commands = commands_by_host(changes).get(name, ())
             yield from self._steps(name, before=(), after=changes, label=label, commands=commands)
             for adapter in _connected(name, changes):
                 yield {"link_up": f"{name}.{adapter}"}
@@ -136,13 +136,6 @@ def _hosts(changes: Sequence[HostChange]) -> Iterable[str]:
     """Return the name of each host that some changes affect once. Switches are left out."""
     names = [name for name, change in changes if change.on_switch is None]
     return dict.fromkeys(names)
-
-
-def _commands(name: str, changes: Sequence[HostChange]) -> list[LinuxCommand]:
-    commands: list[LinuxCommand] = []
-    for change in changes_to(name, changes):
-        commands += change.commands
-    return commands
 
 
 def _connected(name: str, changes: Sequence[HostChange]) -> list[str]:

@@ -1,17 +1,16 @@
 """The short trials on a replica, which send probes or run keepalived."""
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from ipaddress import ip_network
 from itertools import count, pairwise
 
 from _mcast.assumptions import AssumptionCode
-from _mcast.config.linux_commands import LinuxCommand
 from _mcast.engine.netns.hosts.commands import find_tool
 from _mcast.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
 from _mcast.engine.netns.workloads.paths import Path
-from .kernel_state.model import DeviceChange, HostChange, HostState, RestoreStep
+from .kernel_state.model import DeviceChange, HostChange, HostState, RestoreStep, commands_by_host
 from .kernel_state.rule_sets import drop_rejected
 from .side_effects import lookups, other_paths, side_effects
 from .site_replica import SiteReplica
@@ -134,7 +133,7 @@ class Trials:
 
     def start_keepalived(self, changes: Sequence[HostChange]) -> Observation:
         """Make some changes, and then start keepalived."""
-        stage = Stage(commands=_commands(changes), limit_s=self._settle_s)
+        stage = Stage(commands=commands_by_host(changes), limit_s=self._settle_s)
         return self._trial(changes, self.hosts, [stage])
 
     def apply_while_broken(self, changes: Sequence[HostChange], paths: Sequence[Path]) -> Observation:
@@ -142,10 +141,11 @@ class Trials:
 
         Without keepalived, the paths are probed instead.
         """
+        commands = commands_by_host(changes)
         if self.keepalived is None:
-            stages = [Stage(limit_s=_PROBE_S), Stage(commands=_commands(changes), limit_s=_RECOVERY_S)]
+            stages = [Stage(limit_s=_PROBE_S), Stage(commands=commands, limit_s=_RECOVERY_S)]
             return self._trial(changes, self.hosts, stages, paths)
-        recovery = Stage(commands=_commands(changes), limit_s=_RECOVERY_S + self.keepalived.stable_s)
+        recovery = Stage(commands=commands, limit_s=_RECOVERY_S + self.keepalived.stable_s)
         return self._trial(changes, self.hosts, [Stage(limit_s=self._settle_s), recovery])
 
     def side_effects(self, changes: Sequence[HostChange]) -> list[str]:
@@ -158,8 +158,8 @@ class Trials:
     def apply_and_undo(self, changes: Sequence[HostChange], paths: Sequence[Path]) -> Observation:
         """Run the commands of some changes and then their undo commands, and probe the paths."""
         reversals = [(host, DeviceChange(commands=change.undo)) for host, change in reversed(changes)]
-        stages = [Stage(commands=_commands(changes)), Stage(commands=_commands(reversals), limit_s=_PROBE_S)]
-        return self._trial((), self.hosts, stages, paths)
+        undo = Stage(commands=commands_by_host(reversals), limit_s=_PROBE_S)
+        return self._trial((), self.hosts, [Stage(commands=commands_by_host(changes)), undo], paths)
 
     @property
     def _settle_s(self) -> float:
@@ -179,7 +179,7 @@ class Trials:
         for device, change in changes:
             if device in hosts or change.on_switch:
                 applicable.append((device, change))
-        stage = Stage(commands=_commands(applicable), limit_s=_PROBE_S)
+        stage = Stage(commands=commands_by_host(applicable), limit_s=_PROBE_S)
         return self._trial(applicable, hosts, [stage], paths, first_sender)
 
     def _trial(
@@ -260,14 +260,6 @@ class Trials:
 
 def _applies_at_start(change: DeviceChange) -> bool:
     return bool(change.edits or change.connects or change.on_switch)
-
-
-def _commands(changes: Iterable[HostChange]) -> dict[str, list[LinuxCommand]]:
-    commands: dict[str, list[LinuxCommand]] = {}
-    for host, change in changes:
-        if change.commands:
-            commands.setdefault(host, []).extend(change.commands)
-    return commands
 
 
 def _without(host: HostState, step: RestoreStep, error: str) -> HostState:

@@ -142,6 +142,15 @@ def changes_to(device: str, changes: Iterable[HostChange]) -> list[DeviceChange]
     return [change for name, change in changes if name == device]
 
 
+def commands_by_host(changes: Iterable[HostChange]) -> dict[str, list[LinuxCommand]]:
+    """Group the commands of some changes by host. A host without commands has no entry."""
+    commands: dict[str, list[LinuxCommand]] = {}
+    for host, change in changes:
+        if change.commands:
+            commands.setdefault(host, []).extend(change.commands)
+    return commands
+
+
 def rules_in_same_table(rule: RuleLine, listing: Iterable[RuleLine]) -> list[RuleLine]:
     """Return the rules and policies of a listing that belong to the table of a rule."""
     return [line for line in listing if line.family == rule.family and line.table == rule.table]
