@@ -1,6 +1,5 @@
 """Find addresses and names in the files of a site, including the files whose format is not recognised."""
 
-import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -10,7 +9,7 @@ from typing import NamedTuple
 
 from .bundles import Inputs, Member, MemberKind
 from .bundles.etc_files import is_record
-from .bundles.service_files import etc_path, typed_name
+from .bundles.service_files import etc_path, typed_base_name
 from .service_inputs import read_text
 
 _IPV4 = r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)"
@@ -63,7 +62,7 @@ class AddressRange(NamedTuple):
 
 def is_service_file(member: Member) -> bool:
     """Return whether a file selects the servers, clients or network for storage or migration."""
-    return posixpath.basename(typed_name(member)) in _SERVICE_FILES
+    return typed_base_name(member) in _SERVICE_FILES
 
 
 def setting_files(inputs: Inputs) -> Iterator[Member]:
@@ -190,7 +189,7 @@ def changes_unrelated_options(old: Member | None, new: Member) -> bool:
 
 
 def _is_datacenter_file(member: Member) -> bool:
-    return posixpath.basename(typed_name(member)) == "datacenter.cfg"
+    return typed_base_name(member) == "datacenter.cfg"
 
 
 def _datacenter_options(member: Member | None) -> list[str]:

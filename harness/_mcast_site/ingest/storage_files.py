@@ -1,6 +1,5 @@
 """Read the servers of the network storage in storage.cfg and fstab, and their clients in exports."""
 
-import posixpath
 import re
 from collections.abc import Iterator
 from contextlib import suppress
@@ -11,7 +10,7 @@ from _mcast.net.addresses import parse_network
 from ..model.ceph import DAEMON_PORTS, MONITOR_PORTS
 from .address_references import setting_files
 from .bundles import Inputs, Member
-from .bundles.service_files import typed_name
+from .bundles.service_files import typed_base_name
 from .service_inputs import read_text
 
 _PORTS = {"nfs": 2049, "nfs4": 2049, "cifs": 445, "iscsi": 3260, "pbs": 8007}
@@ -84,7 +83,7 @@ class _Entry(NamedTuple):
 def read_storage_servers(inputs: Inputs) -> Iterator[StorageServer]:
     """Yield the enabled servers."""
     for member in setting_files(inputs):
-        name = _base_name(member)
+        name = typed_base_name(member)
         if name == "storage.cfg":
             yield from _proxmox_servers(member)
         elif name == "fstab":
@@ -141,7 +140,7 @@ def _mounted_servers(member: Member) -> Iterator[StorageServer]:
 
 def changes_only_servers(old: Member | None, new: Member) -> bool:
     """Return whether a storage.cfg or fstab only adds or removes storage, or changes servers or tuning."""
-    parse = {"storage.cfg": _proxmox_entries, "fstab": _mount_entries}.get(_base_name(new))
+    parse = {"storage.cfg": _proxmox_entries, "fstab": _mount_entries}.get(typed_base_name(new))
     if parse is None:
         return False
     before = parse(read_text(old)) if old else set()
@@ -154,7 +153,7 @@ def changes_only_servers(old: Member | None, new: Member) -> bool:
 
 def storage_names(member: Member) -> set[str]:
     """Return the IDs in a storage.cfg, or the mount points of the network storage in an fstab."""
-    parse = _mount_entries if _base_name(member) == "fstab" else _proxmox_entries
+    parse = _mount_entries if typed_base_name(member) == "fstab" else _proxmox_entries
     return {entry.name for entry in parse(read_text(member)) if entry.name}
 
 
@@ -192,10 +191,6 @@ def _setting_lines(text: str) -> list[str]:
     return [line for line in lines if line]
 
 
-def _base_name(member: Member) -> str:
-    return posixpath.basename(typed_name(member))
-
-
 def read_drbd_endpoints(member: Member) -> list[list[tuple[str, int]]]:
     """Return the addresses and TCP ports of each resource in a file of DRBD, or nothing for another file."""
     if not _DRBD_FILE.search(member.path or member.name):
@@ -209,7 +204,7 @@ def read_drbd_endpoints(member: Member) -> list[list[tuple[str, int]]]:
 
 def is_exports_file(member: Member) -> bool:
     """Return whether a file lists the directories and clients of an NFS server."""
-    return _base_name(member) == "exports"
+    return typed_base_name(member) == "exports"
 
 
 def read_exports(member: Member) -> list[Export]:

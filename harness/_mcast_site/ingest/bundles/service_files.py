@@ -1,5 +1,6 @@
 """Recognise the files of Ceph, firewalld and the Proxmox VE firewall, by their names and folders."""
 
+import posixpath
 import re
 from collections.abc import Iterator
 from contextlib import suppress
@@ -54,6 +55,11 @@ def typed_name(member: Member) -> str:
             with suppress(InputFileError):
                 return name if re.search(content, member.text(), re.MULTILINE) else ""
     return name
+
+
+def typed_base_name(member: Member) -> str:
+    """Like ``typed_name``, but without the folders."""
+    return posixpath.basename(typed_name(member))
 
 
 def is_proxmox_file(member: Member) -> bool:
