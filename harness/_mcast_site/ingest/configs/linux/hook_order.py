@@ -7,6 +7,7 @@ from ipaddress import ip_address
 from itertools import pairwise
 from typing import NamedTuple
 
+from _mcast_site.model.algorithms import reachable
 from _mcast_site.model.host_settings.tools import Tool
 from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
 from _mcast_site.model.scripts.shell_lines import FALLIBLE_PROGRAMS
@@ -22,13 +23,12 @@ class Obstacle(NamedTuple):
 
 def with_lower_links(host: LinuxHost, names: Iterable[str]) -> set[str]:
     """Return some interfaces, and all interfaces on which they are built."""
-    found = list(names)
-    seen = set(found)
-    for name in found:  # The list grows during the loop.
-        if link := host.links.get(name):
-            found += {link.over, *link.members} - seen
-            seen.update((link.over, *link.members))
-    return seen - {""}
+
+    def lower_names(name: str) -> tuple[str, ...]:
+        link = host.links.get(name)
+        return (link.over, *link.members) if link else ()
+
+    return reachable(names, lower_names) - {""}
 
 
 @dataclass(kw_only=True)
