@@ -28,7 +28,7 @@ from _mcast_site.model.changes import NO_CONDITIONS, FaultConditions
 from .flows import NamedFlow
 from .start_state.cluster_keys import ClusterKeys
 from .start_state.unread_addresses import UnreadAddress
-from .switching import Outage, PoweredLayout, Switching, cards_below, uplinks_by_card
+from .switching import Outage, PoweredLayout, Switching, cable_ends, cards_below, uplinks_by_card
 
 
 class ByIdentity[Value]:
@@ -243,10 +243,7 @@ class SiteState:
     @property
     def cabled_ports(self) -> list[tuple[str, str]]:
         """The switch and the port at the end of each cable. The name of an unknown port is empty."""
-        ends = [(cable.switch, cable.port) for cable in self.cables.values()]
-        for link in self.setting.links:
-            ends += link.ends
-        return ends
+        return cable_ends(self.cables.values(), self.setting.links)
 
     @cached_property
     def switching(self) -> Switching:

@@ -350,9 +350,7 @@ class Switching:
     def has_unknown_switch(self) -> bool:
         """Whether a trunk may lead to a switch that is not in the input."""
         layout = self.layout
-        ends = [(cable.switch, cable.port) for cable in layout.cables.values()]
-        for link in layout.links:
-            ends += link.ends
+        ends = cable_ends(layout.cables.values(), layout.links)
         known = [(switch, port) for switch, port in ends if port and switch in layout.switches]
         return any(trunks_to_unknown_devices(index_ports(layout.switches), known))
 
@@ -505,6 +503,14 @@ def uplinks_by_card(hosts: Iterable[Host]) -> dict[Card, PhysicalUplink]:
         for uplink in host.uplinks.values():
             uplinks |= {Card(host.name, name): uplink for name in uplink.cards}
     return uplinks
+
+
+def cable_ends(cables: Iterable[Cable], links: Iterable[SwitchLink]) -> list[tuple[str, str]]:
+    """Return the switch and the port at the end of each host cable, and at both ends of each link."""
+    ends = [(cable.switch, cable.port) for cable in cables]
+    for link in links:
+        ends += link.ends
+    return ends
 
 
 def cards_below(host: Host, interface: str) -> list[Card]:

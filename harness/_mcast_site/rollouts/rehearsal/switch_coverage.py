@@ -9,6 +9,7 @@ from _mcast_site.changes.change_check.switches.multicast_settings import (
     multicast_settings,
 )
 from _mcast_site.changes.needs.state import SiteState
+from _mcast_site.changes.needs.switching import cable_ends
 from _mcast_site.ingest.configs.base.classify import rule_for
 from _mcast_site.ingest.configs.base.line_coverage import LineStatus
 from _mcast_site.ingest.configs.base.line_rules import Impact
@@ -104,12 +105,8 @@ def _tree_protocol_lines(state: SiteState, *versions: Configuration) -> Iterator
 def _known_ports(state: SiteState) -> list[tuple[str, str]]:
     """Return the switch and the port at each end of a cable, unless the port is guessed or unknown."""
     known_cables = [cable for cable in state.cables.values() if not cable.is_guess]
-    ends = [(cable.switch, cable.port) for cable in known_cables]
-    for link in state.setting.links:
-        ends += link.ends
-
     known_ends = []
-    for switch, port in ends:
+    for switch, port in cable_ends(known_cables, state.setting.links):
         if port and switch in state.switches:
             known_ends.append((switch, port))
     return known_ends
