@@ -21,7 +21,7 @@ from _mcast_site.changes.change_check.acceptance import (
     next_step_lines,
 )
 from _mcast_site.changes.change_check.line_diff import Unverified
-from _mcast_site.changes.change_check.listings import assumption_lines, describe_change
+from _mcast_site.changes.change_check.listings import assumption_lines, describe_change, omission_lines
 from _mcast_site.changes.change_check.report import ChangeReport
 from _mcast_site.changes.change_check.uncertain_failures import describe_deciding_default
 from _mcast_site.changes.needs.assessment import NeedResult
@@ -89,8 +89,7 @@ def _listing(title: str, doubts: Sequence[Doubt], *, show_all: bool) -> Iterator
     for doubt in shown:
         place = doubt.location if isinstance(doubt, Assumption) else describe_change(doubt)
         yield "  " + ": ".join(filter(None, (place, doubt.reason)))
-    if len(shown) < len(doubts):
-        yield f"  and {len(doubts) - len(shown)} more; use --all to list them"
+    yield from omission_lines(doubts[len(shown) :])
 
 
 def _advise_on_step(steps: Sequence[RunbookStep], number: int) -> str:
