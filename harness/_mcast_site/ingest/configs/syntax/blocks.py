@@ -157,7 +157,7 @@ def _settings(
         elif (banner := _BANNER.match(text)) is not None or _CERTIFICATE.match(text):
             on_free_text(line)
             coverage.mark_irrelevant(line)
-            mark = "quit" if banner is None else _end_mark(banner["mark"]) if banner["mark"] else "EOF"
+            mark = "quit" if banner is None else banner_delimiter(banner["mark"]) if banner["mark"] else "EOF"
             if mark and mark not in unterminated:
                 following = range(index + 1, len(coverage.lines))
                 skip_until = next((end + 1 for end in following if mark in coverage.lines[end].text), 0)
@@ -191,7 +191,7 @@ def _expand_abbreviations(words: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(found)
 
 
-def _end_mark(text: str) -> str:
+def banner_delimiter(text: str) -> str:
     """Return the delimiter that closes a banner: ``^C``, or otherwise the first character of the banner text.
 
     Return an empty string if the banner ends on the same line.

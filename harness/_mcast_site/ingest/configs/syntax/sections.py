@@ -19,6 +19,7 @@ from _mcast_site.ingest.outputs.base.text import Line, parse_prompt
 from _mcast_site.model.devices import Device
 from ..base.classify import rule_for
 from ..base.line_coverage import Clause, LineCoverage
+from .blocks import banner_delimiter
 from .clauses import Statement, record
 
 _MODE = re.compile(
@@ -319,8 +320,8 @@ def _end_of_banner(lines: Sequence[Line], at: int, text: str) -> int:
 
     If no later line contains the closing delimiter, return the index of the banner's first line.
     """
-    mark = text[:2] if text.startswith("^C") else text[:1]
-    if not mark or mark.isalnum() or mark in text[len(mark) :]:
+    mark = banner_delimiter(text)
+    if not mark or mark.isalnum():
         return at
     for behind in range(at + 1, min(len(lines), at + _MAX_BANNER_LINES)):
         if mark in lines[behind].text:
