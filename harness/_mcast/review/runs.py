@@ -190,22 +190,14 @@ def observe(plan: Plan, backend: str, inspector: HostInspector | None = None) ->
     """
     if create(backend).virtual:
         prediction = predict(plan, backend=backend)
-        _raise_error(prediction.outcome)
+        prediction.outcome.raise_error()
         return prediction.records
     with Pool(jobs=1) as pool:
         pool.submit(
             plan.name, RunRequest(plan=plan, backend=backend, parent=DEFAULT_PARENT, inspector=inspector)
         )
         outcome = pool.wait(plan.name)
-    _raise_error(outcome)
+    outcome.raise_error()
     if outcome.folder is None:
         raise LabError(f"the run of {plan.name} did not produce a run folder")
     return tuple(read(outcome.folder))
-
-
-def _raise_error(outcome: Outcome) -> None:
-    """Raise the outcome's error, or KeyboardInterrupt if the run was interrupted."""
-    if isinstance(outcome.error, HarnessError):
-        raise outcome.error
-    if outcome.interrupted:
-        raise KeyboardInterrupt

@@ -111,8 +111,5 @@ def _execute(plan: Plan, backend: str) -> Prediction:
             outcome = runs.wait(plan.variant)
         records = read(outcome.folder) if outcome.folder and outcome.status else ()
         result = Prediction(outcome=outcome, records=tuple(records))
-    if result.outcome.interrupted:
-        raise KeyboardInterrupt
-    if result.outcome.error is not None:
-        raise result.outcome.error
+    result.outcome.raise_error()
     return result

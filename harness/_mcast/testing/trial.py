@@ -53,10 +53,7 @@ class TimedBatch(Batch):
         """Predict a plan. Raises TimeLimitError, HarnessError or KeyboardInterrupt."""
         self._check()
         found = predict(plan, listen=lambda _: self._check())
-        if found.outcome.interrupted:
-            raise KeyboardInterrupt
-        if found.outcome.error is not None:
-            raise found.outcome.error
+        found.outcome.raise_error()
         return found
 
     def answers[Wanted](

@@ -118,6 +118,13 @@ class Outcome:
         """Return a copy without a verdict, for a run whose review was interrupted."""
         return replace(self, verdicts=(), status=None, interrupted=True)
 
+    def raise_error(self) -> None:
+        """Raise KeyboardInterrupt if the run was interrupted, or the HarnessError that has ended it."""
+        if self.interrupted:
+            raise KeyboardInterrupt
+        if self.error is not None:
+            raise self.error
+
     def _assumptions_of_runs(self) -> tuple[Assumption, ...]:
         if self.other is None:
             return result_assumptions(self.plan, self.verdicts)

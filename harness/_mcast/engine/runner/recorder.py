@@ -126,7 +126,7 @@ class RunMonitor:
         self._real_s = 0.0
         self._impaired: list[HostDisturbance] = []
         self._remarks: list[str] = []
-        self._has_silent_lacp = False
+        self.has_silent_lacp = False
 
     def run(self, options: Options) -> HarnessError | None:
         """Run the backend to completion. Return the error that aborted the run, if any."""
@@ -174,7 +174,7 @@ class RunMonitor:
             case Remark():
                 self._remarks.append(record.text)
             case PortState(state=PortStatus.SILENT.value):
-                self._has_silent_lacp = True
+                self.has_silent_lacp = True
             case _:
                 self._progress(record.at_s)
 
@@ -253,7 +253,7 @@ class RunMonitor:
             fault=fault,
             fault_cause=fault_cause,
             is_pass_doubtful=is_pass_doubtful,
-            has_silent_lacp=self._has_silent_lacp,
+            has_silent_lacp=self.has_silent_lacp,
             remarks=(*self._remarks, *missing),
         )
 

@@ -10,6 +10,7 @@ replaces (bond_xmit_roundrobin_slave_get). This module uses no I/O or clock.
 """
 
 import math
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -29,6 +30,7 @@ from _mcast.net.protocols.link_aggregation import (
 from _mcast.scenario.sections.bonds import MAX_MEMBER_LINKS, USUAL_CASE, Bond, BondCase, BondMode, LacpRate
 from _mcast.scenario.source.duration import text as seconds
 from ..resolve.names import Loc
+from ..silent_periods import SilentPeriods
 from ..types.devices import End, PlanSwitch
 from ..types.impairment import FrameKind, Impairment, OneCable
 
@@ -231,6 +233,7 @@ class Aggregates:
         """The pending changes, keyed by host, member link and side."""
         self._expired_s: dict[tuple[str, str, int], float] = {}
         """The time since which each end of an inactive member link has lacked an LACP partner."""
+        self._silences: dict[tuple[str, str], SilentPeriods] = defaultdict(SilentPeriods)
 
     def members_at(self, end: End) -> tuple[AggregateMember, ...]:
         """Return the member links of the aggregate that has a link end, or none for any other link end."""
@@ -336,8 +339,9 @@ class Aggregates:
         has_regained = (member.aggregate.host, member.cable) in self._regained
         if has_regained:
             self.restart_lacp((member,), at_s)
+        self._silences[member.aggregate.host, member.cable].note(at_s, is_silent=any(deaf))
         for side in _SIDES:
-            removal = self._removal(member, side, deaf)
+            removal = self._removal(member, side, deaf, at_s)
             if removal is not None:
                 delay_s, why = removal
             elif written.mode is BondMode.LACP:
@@ -413,6 +417,7 @@ class Aggregates:
         """Let the expired members send LACPDUs every second again, because their carrier has returned."""
         for member, side in product(members, _SIDES):
             key = member.aggregate.host, member.cable, side
+            self._silences.pop(key[:2], None)
             if key not in self._expired_s:
                 continue
             self._expired_s[key] = at_s
@@ -456,7 +461,7 @@ class Aggregates:
                 return
 
     def _removal(
-        self, member: AggregateMember, side: int, deaf: tuple[bool, bool]
+        self, member: AggregateMember, side: int, deaf: tuple[bool, bool], at_s: float
     ) -> tuple[float, str] | None:
         """Return after which time and why one end removes a member link, or None if it uses the link."""
         aggregate, written = member.aggregate, member.aggregate.written
@@ -466,7 +471,9 @@ class Aggregates:
             rate = aggregate.rate_of(member.cable, side if deaf[side] else 1 - side)
             timeout_s, retry_s = LACP_TIMEOUTS_S[rate], RETRY_S
             if member.is_early:
-                timeout_s, retry_s = timeout_s - _LACP_INTERVALS_S[rate], SHORT_RETRY_S
+                interval_s = _LACP_INTERVALS_S[rate]
+                first_s = self._silences[aggregate.host, member.cable].first_loss_s(interval_s)
+                timeout_s, retry_s = max(0.0, first_s + timeout_s - interval_s - at_s), SHORT_RETRY_S
             elif aggregate.case.early_members is not None:
                 timeout_s, retry_s = timeout_s * LONGEST_TICK, retry_s * LONGEST_TICK
             if deaf[side]:
@@ -486,6 +493,8 @@ class Aggregates:
 
     def take_over(self, member: AggregateMember, earlier: Aggregates, same: AggregateMember) -> None:
         """Give a member link the state and the timer that it had as ``same`` before a ``configure`` step."""
+        periods = earlier._silences[same.aggregate.host, same.cable]
+        self._silences[member.aggregate.host, member.cable] = periods
         for side in _SIDES:
             if same.cable not in earlier._states[same.aggregate.host, side].carrying:
                 self.keep_out(member, (side,))

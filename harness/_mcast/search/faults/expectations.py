@@ -169,10 +169,7 @@ class ScenarioSubject:
                 runs.submit(label, replace(self._request, plan=plan, variant=reviewed, suffix=f"-{label}"))
                 outcome = runs.wait(label)
             records = tuple(read(outcome.folder)) if outcome.folder and outcome.status else ()
-        if outcome.interrupted:
-            raise KeyboardInterrupt
-        if outcome.error is not None:
-            raise outcome.error
+        outcome.raise_error()
         return outcome, records
 
 

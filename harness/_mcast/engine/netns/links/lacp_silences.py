@@ -4,13 +4,21 @@ The phase of a kernel bond cannot be chosen. A lab therefore repeats or drops LA
 sent one just before the silence, and again just before the repair.
 """
 
+from collections import defaultdict
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from functools import partial
 
-from _mcast.net.protocols.link_aggregation import FAST_INTERVAL_S, LACP_TICK_S, LONGEST_TICK, RETRY_S
+from _mcast.net.protocols.link_aggregation import (
+    FAST_INTERVAL_S,
+    LACP_TICK_S,
+    LONGEST_TICK,
+    RETRY_S,
+    SLOW_INTERVAL_S,
+)
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.lacp_phases import LacpLink, longest_lacpdu_wait_s
+from _mcast.plan.silent_periods import SilentPeriods
 from _mcast.plan.types.model import End
 from ..linux.nft import Rule
 from .bundles import Bundles
@@ -22,7 +30,7 @@ _DEFAULTED_BY_S = (RETRY_S + FAST_INTERVAL_S) * LONGEST_TICK
 
 @dataclass(slots=True)
 class _Silence:
-    since_s: float
+    periods: SilentPeriods
     carrier_changes: int
     fast_rates: list[bool]
     ends: set[End] = field(default_factory=set)
@@ -42,6 +50,7 @@ class LacpSilences:
         self._late_members = bundles.late_members
         self._apply = apply
         self._silences: dict[LacpLink, _Silence] = {}
+        self._periods: dict[tuple[LacpLink, int], SilentPeriods] = defaultdict(SilentPeriods)
 
     def begin(self, link: LacpLink, ends: Collection[End], *, delays_timeout: bool) -> None:
         """Prepare for dropping all frames from one or both ends of a link."""
@@ -49,8 +58,9 @@ class LacpSilences:
             for end in ends:
                 self._lacpdus.repeat(end)
         if link not in self._silences:
-            rates = self._lacpdus.fast_rates(link)
-            self._silences[link] = _Silence(self._loop.now(), self._lacpdus.carrier_changes(link), rates)
+            rates, changes = self._lacpdus.fast_rates(link), self._lacpdus.carrier_changes(link)
+            self._silences[link] = _Silence(self._periods[link, changes], changes, rates)
+            self._periods[link, changes].note(self._loop.now(), is_silent=True)
             if len(ends) == 1 and rates == [True, True]:
                 (receiver,) = (end for end in link if end not in ends)
                 self._hide_default(receiver)
@@ -61,12 +71,15 @@ class LacpSilences:
 
         A change of carrier restarts LACP's timers, so the link then keeps its own phase.
         """
-        silence = self._silences.pop(link, None)
-        if not (silence and silence.fast_rates and delays_rejoin) or LACPDU in map(self.drops.get, link):
+        if (silence := self._silences.pop(link, None)) is None:
             return
         now_s, rates = self._loop.now(), silence.fast_rates
+        since_s = silence.periods.first_loss_s(FAST_INTERVAL_S if all(rates) else SLOW_INTERVAL_S)
+        silence.periods.note(now_s, is_silent=False)
+        if not (rates and delays_rejoin) or LACPDU in map(self.drops.get, link):
+            return
         deaf_rates = [rates[1 - link.index(end)] for end in silence.ends]
-        wait_s = longest_lacpdu_wait_s(now_s - silence.since_s, deaf_rates, are_both_fast=all(rates))
+        wait_s = longest_lacpdu_wait_s(now_s - since_s, deaf_rates, are_both_fast=all(rates))
         if wait_s and self._lacpdus.carrier_changes(link) == silence.carrier_changes:
             for end in link:
                 self._late_members.add((end.device, end.port))
