@@ -20,13 +20,15 @@ from .kernels import cache
 from .kernels.support import is_supported_host
 from .runner import backends, kernel_features
 lazy from ..net.protocols.dialect import Dialect
+lazy from ..net.sockets.packet import Tap
 lazy from ..plan.types.impairment import Impairment
+lazy from .images.installation import require_subordinate_ids
 lazy from .kernels import building
 lazy from .netns.hosts.kernel_report_filter import mute_kernel
 lazy from .netns.links.fabric import Fabric
 lazy from .netns.links.losses import Losses
 lazy from .netns.links.wiring import HostSpec, SwitchSpec
-lazy from .netns.linux import error_hints
+lazy from .netns.linux import error_hints, namespaces, userns
 lazy from .netns.linux.namespaces import inside
 lazy from .netns.linux.sockets import INTERFACE
 lazy from .netns.sandbox.sandboxes import SANDBOX_HINT, Sandboxes
@@ -153,8 +155,6 @@ def _tools() -> Iterator[Finding]:
 
 
 def _images() -> Iterator[Finding]:
-    from .images.installation import require_subordinate_ids  # noqa: PLC0415  labs also load this module
-
     has_keys = any(_KEYRINGS.glob(f"{DEBIAN_KEYRING}.*"))
     yield Finding(
         name=DEBIAN_KEYRING,
@@ -260,8 +260,6 @@ def _start_lab(name: str) -> None:
 
 def _probe_kernel(*, with_optional: bool) -> Iterator[Finding]:
     """Check privileges, networking, packet sockets and nftables. Each check depends on the previous check."""
-    from .netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
-
     yield _try(
         "process monitoring (pidfd)",
         workers.check_host,
@@ -363,8 +361,6 @@ def _probe_sandbox(fabric: Fabric) -> Finding:
 
 
 def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
-    from ..net.sockets.packet import Tap  # noqa: PLC0415
-
     namespace = fabric.switch_fd(_SWITCH)
 
     def open_tap() -> None:

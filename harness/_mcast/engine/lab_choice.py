@@ -23,7 +23,7 @@ from .runner.backends import AUTO, NETNS, VIRTUAL
 from .runner.kernel_features import FEATURES, MULTICAST_ROUTING, KernelFeature
 lazy from ..config.linux_commands import link_types
 lazy from ..plan.types.devices import HostCommand
-lazy from .host_checks import DATA_PLANE_CHECKS, Finding
+lazy from .host_checks import DATA_PLANE_CHECKS, Finding, run_kernel_checks
 lazy from .runner.request import RunRequest
 lazy from .virtual import VirtualBackend
 
@@ -267,7 +267,5 @@ def _has_namespaces() -> bool:
 
 @cache
 def _kernel_checks(*, with_optional: bool) -> tuple[Finding, ...]:
-    from .host_checks import run_kernel_checks  # noqa: PLC0415  needed only for auto
-
     backends.preload(NETNS, with_tools=False)  # the checks run in a child, which would repeat the imports
     return run_kernel_checks(with_optional=with_optional)

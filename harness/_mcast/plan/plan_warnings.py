@@ -31,6 +31,7 @@ from .topology.vlans import settings_of
 from .types.implementations import Made
 from .types.model import ActionKind, ExpectFound, Plan, PlanSwitch
 from .workloads.shared_sockets import find_socket_sharing_streams
+lazy from ..scenario.cluster_config.read import read
 lazy from .fencing_assumptions import find_timeout_conflicts
 lazy from .knet_warnings import find_narrow_paths
 
@@ -95,8 +96,6 @@ def _clusters(scenario: Scenario) -> Iterator[PlanWarning]:
     """Warn about likely errors in a corosync configuration that corosync itself accepts silently."""
     for name, written in scenario.traffic.items():
         if isinstance(written, CorosyncUse) and written.config is not None:
-            from ..scenario.cluster_config.read import read  # noqa: PLC0415  most scenarios have none
-
             for remark in read(written.config, Path("config")).remarks:
                 yield (
                     ("traffic", name, "config"),

@@ -19,6 +19,7 @@ from .types.model import Cast, Plan, PlanHost, PlanStream
 from .types.multicast_paths import find_domains, find_ingress_interfaces, routed_streams
 from .types.routing import following_interfaces
 lazy from ..net.protocols.firewall.loading import load_ruleset
+lazy from ..net.protocols.firewall.outcomes import outcome
 lazy from .router_rules import command_histories, firewall_commands
 
 PATH_MTU = "path-mtu"
@@ -176,8 +177,6 @@ def _drops_queries(plan: Plan, host: PlanHost) -> bool:
 
 def _drops_any(plan: Plan, host: PlanHost, packets: list[Packet]) -> bool:
     """Return whether a host's firewall drops one of some incoming packets at any time."""
-    from ..net.protocols.firewall.outcomes import outcome  # noqa: PLC0415
-
     for _, commands in command_histories(plan, host.owner):
         ruleset, _ = load_ruleset((*firewall_commands(commands), *host.firewall))
         for packet in packets:

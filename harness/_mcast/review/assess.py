@@ -17,6 +17,7 @@ from .coverage import find_untested_recoveries
 from .excess_losses import find_excess_losses
 from .other_runs import reproduce, with_failing_run
 from .variations import Variations
+lazy from .alternatives import with_alternatives
 lazy from .repetitions import with_repetitions
 
 
@@ -37,8 +38,6 @@ class Audit:
         """Audit an outcome, and call ``on_result`` after each prediction. Raises KeyboardInterrupt."""
         if not self.is_requested:
             return outcome
-        from .alternatives import with_alternatives  # noqa: PLC0415
-
         batch = Batch(cache=Cache() if self.uses_cache else None, on_result=on_result)
         limit = alternatives_limit(self.alternatives, strict=self.strict)
         outcome = with_alternatives(outcome, limit, batch, strict=self.strict)

@@ -13,6 +13,7 @@ from _mcast.platform_names import resolve_platform
 from _mcast.scenario.source import closest
 from ..model.host_settings.tools import TOOL_CHOICES
 from ..site_options import MULTICAST_STATES, NO_FENCING, SiteOptions
+lazy from ..ingest.configs.read import PLATFORMS
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
@@ -67,8 +68,6 @@ def _complete_image(text: str) -> str:
 
 def platform_names() -> list[str]:
     """Return the names of the configuration formats."""
-    from ..ingest.configs.read import PLATFORMS  # noqa: PLC0415  Scenarios need no parsers.
-
     return [platform.name for platform in PLATFORMS]
 
 

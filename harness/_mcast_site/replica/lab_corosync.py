@@ -13,6 +13,7 @@ from _mcast.image_sources import ImageSource, parse_source
 from _mcast.net.protocols.knet.config import ping_timers
 from _mcast.scenario.cluster_config.old_versions import has_old_default_token
 from _mcast.text import join_names
+lazy from _mcast.engine.netns.sandbox.corosync_banner import corosync_banner
 from ..ingest.load import Site
 from ..ingest.outputs.cluster.daemon_state import parse_corosync_release
 from ..site_options import FLAGS
@@ -45,8 +46,6 @@ class LabCorosync:
     def _banner(self, on_progress: Callable[[str], None] = lambda _: None) -> str | None:
         """Return the output of ``corosync -v``, or None if this host cannot enter the image."""
         root = None if self.image is None else prepare(self.image, Path(), on_progress).root
-        from _mcast.engine.netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
-
         return corosync_banner(root)
 
     def assumptions(self, source: str, *configs: ClusterConfig | None) -> Iterator[Assumption]:

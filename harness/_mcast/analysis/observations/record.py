@@ -14,7 +14,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Annotated, Any, NotRequired, Self, TypedDict, cast, get_type_hints
 
-lazy from pydantic import TypeAdapter, ValidationError
+lazy from pydantic import AfterValidator, ConfigDict, Strict, TypeAdapter, ValidationError, with_config
 
 from _mcast.errors import ScenarioError, write_error
 from _mcast.net.protocols.causes import TableChangeCause
@@ -290,9 +290,6 @@ def _adapter(kind: str) -> TypeAdapter[dict[str, Any]]:
     The adapter validates a TypedDict, because strict mode accepts only an instance for a dataclass. Its input
     comes from ``json``, because pydantic's parser rejects the lone surrogates that the writer can store.
     """
-    # A lab process only writes records, and must not pay for these imports.
-    from pydantic import AfterValidator, ConfigDict, Strict, TypeAdapter, with_config  # noqa: PLC0415
-
     stored_types = {
         tuple[str, ...]: Annotated[tuple[str, ...], Strict(False)],
         tuple[int, ...]: Annotated[tuple[int, ...], Strict(False)],

@@ -54,6 +54,7 @@ from .silence import evaluate_silence
 from .stalls import describe_cluster_stall
 from .switch_tables import evaluate_tables, evaluated_protocols
 from .timing import evaluate_recovery, evaluate_stop
+lazy from .assumptions import Selector
 lazy from .causes import combine_causes, explain_rejection, explain_violation
 lazy from .cluster_periods import evaluate_cluster_expectation
 lazy from .discovery import evaluate_discovery
@@ -74,8 +75,6 @@ def judge(
 def judge_history(history: History, expectations: Sequence[Expectation]) -> tuple[Verdict, ...]:
     """Evaluate expectations in order against an existing ``History``."""
     verdicts = tuple(judge_expectation(history, expectation) for expectation in expectations)
-    from .assumptions import Selector  # noqa: PLC0415  many commands evaluate nothing
-
     selector = Selector(history)
     return tuple(selector.with_assumptions(verdict) for verdict in verdicts)
 

@@ -23,6 +23,7 @@ from _mcast.reporting.tui.keyboard import Keyboard
 from _mcast.reporting.tui.lines import printable
 from _mcast.review.assess import assess
 from _mcast.scenario.loader import LoadedVariant
+lazy from _mcast.reporting.tui import watch
 lazy from _mcast.reporting.tui.feeds import Feed, FolderFeed, LabFeed
 from ..shared import common
 from ..shared.kernel_option import backend_option, kernel_option
@@ -133,8 +134,6 @@ def _watch_lab(variant: LoadedVariant, request: RunRequest, *, plain: bool) -> E
 
 def _follow(feed: Feed, *, plain: bool) -> bool:
     """Show a run in progress. Return False if the user quit before it ended."""
-    from _mcast.reporting.tui import watch  # noqa: PLC0415
-
     if plain:
         watch.follow_as_text(feed, click.echo)
         return True
@@ -144,8 +143,6 @@ def _follow(feed: Feed, *, plain: bool) -> bool:
 
 def _show(plan: Plan, story: RunTimeline, *, plain: bool, pace: float | None) -> None:
     """Replay a finished run, or print its events in plain mode."""
-    from _mcast.reporting.tui import watch  # noqa: PLC0415
-
     if plain:
         watch.print_remaining(story, click.echo)
         click.echo(printable(story.answer))

@@ -24,6 +24,7 @@ from _mcast.testing.calibration.bench import DEFAULT_NETWORK, Bench
 from _mcast.testing.calibration.inference import LINK_LOCAL, Finding, infer
 from _mcast.testing.calibration.procedure import MAX_TIMER_S, Procedure
 from _mcast.testing.calibration.profile_file import Measurement, differs, format_profile
+lazy from _mcast.engine.netns.external.ports import open_ports
 lazy from _mcast.engine.netns.external.preflight import Preflight
 lazy from _mcast.testing.calibration.driver import run_procedure
 from ..shared import common
@@ -200,9 +201,6 @@ def _calibrate(
     allow_other_hosts: bool,
 ) -> tuple[Procedure, ExitCode]:
     """Run a calibration. Return it even if it was stopped early, together with the exit code for the stop."""
-    # These modules can be imported only on Linux.
-    from _mcast.engine.netns.external.ports import open_ports  # noqa: PLC0415
-
     line = ProgressLine()
 
     def confirm(survey: Survey) -> bool:

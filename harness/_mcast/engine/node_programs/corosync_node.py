@@ -32,7 +32,7 @@ from typing import Any, NamedTuple
 from _mcast.engine.node_programs import fence_agent, isolation
 from _mcast.engine.node_programs.corosync_reload import Commands
 from _mcast.engine.node_programs.fencing_software import ClusterState, FencingSoftware, print_line
-lazy from _mcast.engine.node_programs import proxmox_watchdog
+lazy from _mcast.engine.node_programs import pacemaker, proxmox_watchdog
 
 _GROUP = b"harness"
 _OK, _DISPATCH_ALL, _AGREED = 1, 2, 2
@@ -528,8 +528,6 @@ def _prepare_node(settings: Settings) -> None:
 def _load_fencing(settings: Settings) -> Callable[[], FencingSoftware | None]:
     """Import the node's fencing software, and return the function that creates it."""
     if settings.pacemaker is not None:
-        from _mcast.engine.node_programs import pacemaker  # noqa: PLC0415  rarely needed
-
         return partial(pacemaker.Pacemaker, pacemaker.PacemakerSettings(**settings.pacemaker))
     if settings.proxmox is not None:
         return partial(proxmox_watchdog.ProxmoxWatchdog, proxmox_watchdog.ProxmoxSettings(**settings.proxmox))

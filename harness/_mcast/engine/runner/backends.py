@@ -17,6 +17,7 @@ lazy from ..common.base import Backend, Emit, Options
 lazy from ..kernels import cache
 lazy from ..virtual import VirtualBackend
 lazy from ..virtual.idle_kernels import booting_ahead
+lazy from .trial import check_virtual_time
 
 Factory = Callable[..., "Backend"]
 
@@ -125,8 +126,6 @@ def check_available(name: str, *, is_test: bool = False) -> None:
     backend = create(name)
     backend.check_host()
     if isinstance(backend, VirtualBackend):
-        from .trial import check_virtual_time  # noqa: PLC0415  needs Linux
-
         check_virtual_time(backend, is_test=is_test)
 
 

@@ -21,6 +21,7 @@ from _mcast.scenario.file_names import RUN_COPY
 from ..locks import try_lock
 from . import plan_file
 from .paths import relative_path
+lazy from ..netns.linux.userns import has_capabilities
 
 DEFAULT_PARENT = Path(".harness")
 TESTS_FOLDER = ".tests"
@@ -155,11 +156,10 @@ def make_private(folder: Path) -> None:
     """Close a folder to everyone but its owner. Under sudo, the owner is the user who called sudo."""
     with suppress(OSError):  # FAT has no permissions
         folder.chmod(0o700)
-        if sys.platform == "linux" and os.environ.get("SUDO_UID", "").isdecimal() and os.geteuid() == 0:
-            from ..netns.linux.userns import has_capabilities  # noqa: PLC0415  needs Linux
-
-            if has_capabilities():  # a lab in a user namespace cannot enter another user's folder
-                os.chown(folder, int(os.environ["SUDO_UID"]), -1, follow_symlinks=False)
+        user = os.environ.get("SUDO_UID", "")
+        # A lab in a user namespace cannot enter another user's folder.
+        if sys.platform == "linux" and user.isdecimal() and os.geteuid() == 0 and has_capabilities():
+            os.chown(folder, int(user), -1, follow_symlinks=False)
 
 
 def claim(parent: Path, name: str, origin: str = "") -> RunFolder:

@@ -23,7 +23,9 @@ from ..images.prepared import PreparedImage
 from .container_limits import container_assumptions, planned_uses
 from .events import Listener, PhaseEntered
 lazy from ..common.probe_programs import installed_program
+lazy from ..images.preparation import prepare
 lazy from ..netns.sandbox.cgroups import is_delegated
+lazy from ..netns.sandbox.corosync_banner import corosync_banner
 lazy from ..netns.sandbox.image_root import can_remove_folders
 lazy from ..netns.workloads.installed_programs import required_programs
 lazy from ..node_programs.isolation import TOOL_PATH
@@ -43,8 +45,6 @@ def prepare_images(
     """
     prepared = {}
     for image in images:
-        from ..images.preparation import prepare  # noqa: PLC0415  most plans have no images
-
         prepared[image.name] = prepare(image.source, plan.file.parent, on_progress)
     if not prepared:
         return plan, prepared
@@ -164,8 +164,6 @@ def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterato
 
 def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None:
     """Raise ScenarioError if the corosync of an image was built without the transport of its cluster."""
-    from ..netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
-
     for tool, image in product(installed_clusters(plan), plan.used_images):
         if tool.uses_knet:
             continue

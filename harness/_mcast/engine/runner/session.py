@@ -31,6 +31,7 @@ from .recorder import JUDGE_PHASE, RunMonitor
 from .request import RunRequest
 from .scenario_copy import scenario_copy
 from .transcripts import Transcripts
+lazy from .keep_running import of_run
 lazy from .reseeding import compare_with_reseeding
 
 _Run = tuple[Outcome, Sequence[Record]]
@@ -203,8 +204,6 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
                 progress_every_s=request.progress_every_s,
             )
             if options.hold and not backend.virtual:
-                from .keep_running import of_run  # noqa: PLC0415  rarely needed
-
                 keep = of_run(request, watch.outcome_so_far)
                 options = replace(options, hold=request.hold or keep is not None, keep=keep)
             error = watch.run(options)

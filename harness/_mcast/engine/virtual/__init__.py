@@ -16,6 +16,7 @@ lazy from _mcast.config.ovs_commands import VSCTL
 lazy from _mcast.plan.types.model import Plan
 lazy from ..common.base import Emit, Options
 lazy from ..common.programs import LabConnection
+lazy from ..kernels.cache import find, release
 lazy from ..netns import NetnsBackend
 lazy from ..netns.hosts.required_tools import tool_users
 lazy from ..netns.network.limits import refusals
@@ -23,6 +24,7 @@ lazy from . import memory
 lazy from .connection import GuestConnection
 lazy from .guest_kernel import GuestKernel
 lazy from .persistent_labs import hold, limit_speed
+lazy from .running_job import run
 
 _machines: dict[Path, list[GuestKernel]] = {}
 """The guest kernels that this process has started, keyed by the path of the kernel executable.
@@ -58,8 +60,6 @@ class VirtualBackend:
     @property
     def kernel(self) -> str:
         """The release of the kernel in which labs run."""
-        from ..kernels.cache import release  # noqa: PLC0415
-
         return release(self._found())
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
@@ -128,8 +128,6 @@ class VirtualBackend:
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        from .running_job import run  # noqa: PLC0415
-
         kernel = self._found()
         memory_mb = memory.limit_mb(plan)
         # Programs get a dedicated kernel, because they could stall a shared kernel.
@@ -147,6 +145,4 @@ class VirtualBackend:
                 run((machine,), plan, options, emit)
 
     def _found(self) -> Path:
-        from ..kernels.cache import find  # noqa: PLC0415
-
         return find(self._kernel)

@@ -12,6 +12,7 @@ from ..resolve.names import ErrorCollector
 from ..types.devices import PlanHost, PlanSwitch
 from ..types.filters import FilterKind, SwitchFilter
 from .switch_entry import MlagPorts, SwitchEntry
+lazy from .acls import AclPlanner
 lazy from .bridge_firewall import plan_bridge_firewalls
 lazy from .private_vlans import plan_private_vlans
 
@@ -33,9 +34,6 @@ def apply_port_filters(
     """
     if not any(_has_filters(entry.written) for entry in entries.values()):
         return switches
-    # Most networks have no filters, and these modules load the firewall parsers.
-    from .acls import AclPlanner  # noqa: PLC0415
-
     acls = AclPlanner(entries, mlag_ports, errors)
     private = plan_private_vlans(switches, entries, errors)
     addresses = [IPv4Network(host.address) for host in hosts]

@@ -15,6 +15,7 @@ from ..strict import Strict
 from .cluster_options import KnetKeys, QuorumKeys
 from .fencing import FencingSetting
 lazy from ..cluster_config.cmap import ip_version_of
+lazy from ..cluster_config.read import read
 
 _STARTS = "The start times of nodes that do not start with the others."
 _COMMON_HINTS = {
@@ -251,8 +252,6 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
         """The IP version of the cluster. A group overrides ``version``, which overrides the node list."""
         if self.group is not None or self.config is None:
             return super().ip_version
-        from ..cluster_config.read import read  # noqa: PLC0415  most files embed no configuration
-
         try:
             config = read(self.config, Path("config"))
         except ScenarioError:  # The planner reports the error with its location.

@@ -19,6 +19,7 @@ from _mcast.image_sources import SYNTAX as IMAGE_SYNTAX
 from _mcast.output import JUNIT, MARKDOWN, PAGE
 from _mcast.terminal import fit_terminal
 lazy from _mcast.cli.shared import notices
+lazy from _mcast_site.api.changes import check_change  # slow, so the first message precedes it
 lazy from _mcast_site.changes.change_check.report import ChangeReport
 from .change_options import (
     ReportFile,
@@ -124,9 +125,6 @@ def command(  # noqa: PLR0913  one parameter for each option that the command it
     if options["new"] is None and not options["commands"]:
         raise click.UsageError("Missing argument 'NEW' or option '--commands'.")
     announce("check-change: reading the configurations")
-    # This import takes most of a second, so it comes after the first progress message.
-    from _mcast_site.api.changes import check_change  # noqa: PLC0415
-
     outputs = _outputs(markdown, junit, html)
     if options["lab"] or options["boot"]:
         notices.note_missing_kernel(notices.REPLICA_LIMITS)

@@ -18,6 +18,8 @@ from .listing import Listing
 from .model import Inputs, Member, MemberKind, Snapshot, Unread
 from .names import has_archive_suffix, join, splits
 from .proxmox_firewall import check_firewall_files
+lazy from ..configs.read import detect_platform
+lazy from ..outputs.read import read
 
 _MAX_SELECTED = 20
 """Above this number, the files named from one sosreport are treated as a listing instead of a selection."""
@@ -210,10 +212,6 @@ def _is_log_or_output(member: Member) -> bool:
     """Return whether the origin or the first lines of a file identify it as a log, capture or output."""
     if member.kind is not MemberKind.OTHER:
         return member.kind is not MemberKind.CONFIGURATION
-    # The parsers are slow to import, and are needed here only for very large files.
-    from ..configs.read import detect_platform  # noqa: PLC0415
-    from ..outputs.read import read  # noqa: PLC0415
-
     with member.open() as stream:
         sample = decode(stream.read(_SAMPLE_BYTES), "replace")
     lines = sample.splitlines()

@@ -6,6 +6,7 @@ from typing import Any
 
 from .base.output_format import Block
 from .base.text import Line
+lazy from ..configs.pasted import add_configurations  # the configuration parsers import this package
 lazy from ..draft.neighbours.facts import add_neighbours, cabling_facts
 lazy from .base.parsed_output import ParsedOutput
 
@@ -30,9 +31,6 @@ def with_configurations(
 
     ``blocks`` contains the lines that are not command output.
     """
-    # The configuration parsers import this package, so they cannot be imported at module level.
-    from ..configs.pasted import add_configurations  # noqa: PLC0415
-
     if (cabling := cabling_facts(lines, reading.source)) is not None:
         return cabling
     if any(_NEIGHBOURS.search(line.text) for line in reading.unknown):

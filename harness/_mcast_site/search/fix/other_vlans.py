@@ -83,8 +83,7 @@ def lost_pairs(prediction: Prediction) -> frozenset[_Loss]:
 
     If the simulation ended with an error, that error is raised.
     """
-    if prediction.outcome.error is not None:
-        raise prediction.outcome.error
+    prediction.outcome.raise_error()
     return frozenset(
         (index, sender, receiver)
         for index, verdict in enumerate(prediction.outcome.verdicts)

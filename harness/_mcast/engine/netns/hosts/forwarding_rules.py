@@ -34,10 +34,7 @@ class ForwardingRules:
     """The rules of one router. Create it, and call ``load``, in the router's namespace."""
 
     def __init__(self, plan: Plan, router: str, loop: Loop) -> None:
-        # The parsers are slow to import, so they are loaded before the lab runs, but only if it has a router.
-        from _mcast.plan.router_rules import RouterFirewall  # noqa: PLC0415
-
-        self._parse_rules = partial(RouterFirewall, plan, router)
+        self._parse_rules = partial(RouterFirewall, plan, router)  # imports the parsers before the lab runs
         self._router = router
         self._loop = loop
         self._firewall: RouterFirewall | None = None
