@@ -124,6 +124,61 @@ def test_outage_that_needs_the_latest_rejoin_is_withheld(tmp_path):
             lab.expect(deliver="feed", until=25, result="none")
 
 
+@pytest.mark.parametrize(
+    ("host", "members"),
+    [(FROM_COMMANDS, ("a.e1", "a.e2")), (DESCRIBED, ("a.eno1", "a.eno2"))],
+    ids=["linux", "bond"],
+)
+def test_outage_of_one_phase_is_withheld_at_the_end_of_a_test_with_a_program(tmp_path, host, members):
+    with (
+        pytest.raises(LabFailure, match=r"(?s)unverified.*result='none'.*LACP"),
+        open_lab(write(tmp_path, host), backend="virtual", folder=tmp_path) as lab,
+    ):
+        lab.nodes["b"].start("sleep", "1000")
+        silence_and_restore(lab, members, 120)
+        lab.expect(deliver="feed", until=25, result="none")
+
+
+@pytest.mark.release
+def test_delivery_that_needs_the_longest_timeout_is_withheld(tmp_path):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path) as lab:
+        lab.do(join={"node": "a", "stream": "feed"})
+        lab.start_traffic()
+        lab.sleep(10)
+        for member in ("a.e1", "a.e2"):
+            lab.do(silence={"from": member, "to": "sw"})
+        lab.expect(deliver="feed", until=55, result="all")
+        lab.check()
+        lab.expect(deliver="feed", until=35, result="all")
+        with pytest.raises(LabFailure, match="unverified"):
+            lab.check()
+
+
+@pytest.mark.release
+def test_outage_is_withheld_if_the_replay_lacks_the_bond(tmp_path):
+    without_bond, _, commands = FROM_COMMANDS.partition("        commands:")
+    with open_lab(write(tmp_path, without_bond), backend="virtual", folder=tmp_path) as lab:
+        for command in commands.split("- ")[1:]:
+            lab.nodes["a"].run(*command.split())
+        lab.sleep(5)
+        silence_and_restore(lab, ("a.e1", "a.e2"), 120)
+        lab.expect(deliver="feed", until=25, result="none")
+        with pytest.raises(LabFailure, match="no LACP bond"):
+            lab.check()
+
+
+def test_python_test_meets_the_latest_rejoin_after_an_interrupted_silence(tmp_path):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path) as lab:
+        silence_and_restore(lab, ("a.e1", "a.e2"), 40)
+        lab.sleep(2)
+        for kind, duration_s in (("silence", 40), ("restore", 0)):
+            for member in ("a.e1", "a.e2"):
+                lab.do(**{kind: {"between": [member, "sw"]}})
+            lab.sleep(duration_s)
+        with pytest.raises(LabFailure, match="lost 20 of 20"):
+            lab.expect(deliver="feed", until=20, result="all")
+
+
 @pytest.mark.release
 def test_repaired_member_loses_nothing_beside_a_working_member(tmp_path):
     for member in ("a.e1", "a.e2"):

@@ -92,6 +92,22 @@ def test_suspended_fast_bond_recovers_within_a_window(restore_s, window, result,
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 
+@pytest.mark.parametrize(("repaired_s", "is_withheld"), [(2, True), (34, False)])
+def test_brief_repair_does_not_restart_the_timeout_in_every_phase(repaired_s, is_withheld):
+    """Each silence lasts 50 s. After a repair of 2 s, Linux suspends the bond in seven of eight phases."""
+    network = {
+        "switches": {"sw": {"profile": "unmanaged"}},
+        "nodes": {"n1": {"bond": {"mode": "802.3ad", "on": ["sw", "sw"]}}, "n2": {"on": "sw"}},
+    }
+    timeline = []
+    for from_s in (10, 60 + repaired_s):
+        timeline.append({"at": f"{from_s}s", "silence": {"between": ["n1", "sw"]}})
+        timeline.append({"at": f"{from_s + 50}s", "restore": {"between": ["n1", "sw"]}})
+    expectation = {"from": f"{112 + repaired_s}s", "result": "all"}
+    codes = withholding_codes(network, expectation, timeline=timeline, duration="200s")
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("from_s", "is_withheld"), [(0, True), (111, False)])
 def test_removal_of_one_silent_member_can_move_a_stream_to_another(from_s, is_withheld):
