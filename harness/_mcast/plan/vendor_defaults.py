@@ -14,6 +14,7 @@ from ..scenario.loader import LoadedVariant
 from ..scenario.profiles import Profile, load
 from ..scenario.profiles.alternatives import format_value
 from ..scenario.profiles.descriptions import describe_value
+from ..scenario.profiles.model import TIMEOUTS
 from ..scenario.sections.switches import Switch
 from .assumed_delays import assumed_delays
 from .resolve.names import Names
@@ -48,7 +49,6 @@ _TOPICS = {
 }
 _TOPIC_OF = {setting: topic for topic, settings in _TOPICS.items() for setting in settings}
 _QUERIER = "querier_defaults."
-_TIMEOUTS = ("membership_interval", "router_port_interval")
 _EXPLICIT_RULE = "explicit_unregistered"
 _UNMODELLED = {
     "floods_ttl_1": (
@@ -140,7 +140,7 @@ def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
             reason=f"{profile.name} is assumed to {describe_value(origin.setting, value)}",
         )
         parameters = {"profile": profile.name, "behaviour": topic, "setting": origin.setting}
-        if origin.setting in _TIMEOUTS and isinstance(value, float):
+        if origin.setting in TIMEOUTS and isinstance(value, float):
             parameters["timeout_s"] = f"{value:g}"
         found.append((origin.setting, assumption.with_parameters(**parameters)))
     found += _explicit_rule(profile)

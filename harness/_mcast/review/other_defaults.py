@@ -25,6 +25,7 @@ from _mcast.scenario.model import VariantRole
 from _mcast.scenario.profiles import Profile
 from _mcast.scenario.profiles.alternatives import alternatives, format_value, with_values
 from _mcast.scenario.profiles.descriptions import describe_value
+from _mcast.scenario.profiles.model import TIMEOUTS
 from _mcast.verdict.counterexamples import as_counterexample
 from .continuation import queriers_of
 from .other_seeds import longest_query_gap_s
@@ -35,7 +36,6 @@ _BRIEF_FLOOD = 0.5
 _QUIRKS = frozenset({("unregistered", "drop"), ("relay_reports_to", "all")})
 """The choices that contradict RFC 4541, and that a source confirms for only one platform."""
 _QUERIER_STARTS = frozenset({ActionKind.START_QUERIER, ActionKind.RESTART_SWITCH, ActionKind.POWER_ON})
-_TIMEOUTS = frozenset({"membership_interval", "router_port_interval"})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -84,7 +84,7 @@ def is_plausible(plan: Plan, setting: str, value: object) -> bool:
         return False
     if setting.startswith("querier_defaults.start"):
         return any(action.kind in _QUERIER_STARTS for action in plan.actions)
-    if setting in _TIMEOUTS and isinstance(value, float) and value:
+    if setting in TIMEOUTS and isinstance(value, float) and value:
         return value > _regular_renewal_s(plan)
     return True
 

@@ -28,12 +28,6 @@ from .algorithms import reachable
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""
-PORT_FIELDS = (
-    Field.SOURCE_PORT,
-    Field.DESTINATION_PORT,
-    Field.SOURCE_PORT_BYTES,
-    Field.DESTINATION_PORT_BYTES,
-)
 _COUNTER = re.compile(r"^\[(\d{1,20}):\d+\] | \[(\d{1,20}):\d+\]$|\bcounter packets (\d{1,20}) bytes \d+ ?")
 """Matches the packet counter of an iptables rule, of an iptables policy, or of an nftables rule."""
 _SAVED_LINE = re.compile(r"(?:\[\d+:\d+\] )?(-A |-P |:)(\S+)")

@@ -162,7 +162,6 @@ def test_probe_and_stream_in_same_group_are_counted_separately(tmp_path):
     assert run.figures("multicast") == everybody(PAIRS, (10, 10))
     history = run.history(plan)
     assert all(row.count(1) == 30 for row in history.flow(stream.number, "a1").heard.values())
-    assert history.strays == 0
 
 
 def test_mcfirst_receives_stream_datagrams(tmp_path):

@@ -104,8 +104,6 @@ class History:
         self.pim_hellos: list[PimSeen] = []
         self.host_checks: dict[tuple[int | str, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed like ``Passage.key``."""
-        self.strays = 0
-        """The number of datagrams that match no stream of the plan."""
         streams = (*plan.streams, *all_reply_streams(plan))
         self._streams = {stream.number: stream for stream in streams}
         self._flows = {
@@ -211,14 +209,11 @@ class History:
         flow = self._flows.get((record.stream, record.sender))
         if flow is not None and 0 <= record.sequence < record.sequence + record.count <= flow.count:
             flow.add(record)
-        else:
-            self.strays += record.count
 
     def _take_sent(self, sent: dict[tuple[int, str], list[Sent]]) -> None:
         for key, records in sent.items():
             flow = self._flows.get(key)
             if flow is None:
-                self.strays += sum(record.count for record in records)
                 continue
             # If a host's own rules or routes reject a datagram, the datagram counts as sent and lost.
             owner = self.plan.host(key[1]).owner

@@ -15,7 +15,7 @@ from _mcast.platform_names import resolve_platform
 from _mcast.scenario import profiles
 from _mcast.scenario.profiles import Profile
 from _mcast.scenario.profiles.loader import FOLDER, OPTIONAL, QUERIER
-from _mcast.scenario.profiles.model import Value
+from _mcast.scenario.profiles.model import GROUP_LIMITS, TIMEOUTS, Value
 from _mcast.scenario.source.decoding import decode
 from _mcast.scenario.source.duration import text as duration_text
 from ..shared import common
@@ -50,12 +50,6 @@ _HEADINGS = (
     "inherited",
     "platform",
 )
-_AGES = ("membership_interval", "router_port_interval")
-"""The names of the timeout settings in a switch profile for which 0 means that snooping entries
-never expire.
-"""
-_LIMITS = ("most_groups", "most_groups_per_port")
-"""The names of the settings in a switch profile that limit the number of groups, where 0 means unlimited."""
 _SECTION = "querier_defaults."
 _GROUPS = {
     "features enabled by default": ("snooping", "mld_snooping", "querier"),
@@ -148,10 +142,10 @@ def describe_value(setting: str, value: Value) -> str:
         case bool():
             return "on" if value else "off"
         case float():
-            return "for ever" if value == 0 and setting in _AGES else duration_text(value)
+            return "for ever" if value == 0 and setting in TIMEOUTS else duration_text(value)
         case tuple():
             return ", ".join(value) or "none"
-        case 0 if setting in _LIMITS:
+        case 0 if setting in GROUP_LIMITS:
             return "no limit"
         case _:
             return str(value)

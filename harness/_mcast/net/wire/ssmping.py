@@ -29,7 +29,7 @@ DEFAULT_GROUPS: dict[int, Address] = {
     4: IPv4Address("232.43.211.234"),
     6: IPv6Address("ff3e::4321:1234"),
 }
-"""The default ssmping group for each IP version."""
+"""The default group of ssmping and omping for each IP version. Both are in the SSM range (RFC 4607)."""
 _GROUP_SUFFIX = {4: (0xFF, 234), 6: (0xFFFFFFFF, 0x43211234)}
 """The mask and value of the suffix that an ssmping group address must have, per IP version.
 

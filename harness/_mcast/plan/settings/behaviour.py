@@ -29,6 +29,7 @@ from _mcast.net.protocols.snooping_config import (
 from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.profiles import DataPlane, PlatformQuirks, Profile
+from _mcast.scenario.profiles.model import GROUP_LIMITS
 from _mcast.scenario.sections.queriers import MldQuerier, Querier, QuerierTimes
 from _mcast.scenario.sections.switches import MldSettings, SwitchSettings
 from _mcast.scenario.source.duration import text as duration_text
@@ -141,7 +142,6 @@ _SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
 _ONE_VERSION_COMMAND = frozenset({"comware", "comware-5", "huawei"})
 """The platforms on which one command sets both the snooping version and the querier version."""
-_GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -438,7 +438,7 @@ def _setting(key: str, value: object) -> str:
             return f"{name} {duration_text(value)}"
         case tuple():
             return f"{name} {', '.join(map(str, value)) or 'none'}"
-        case 0 if key in _GROUP_LIMIT_KEYS:
+        case 0 if key in GROUP_LIMITS:
             return f"{name} unlimited"
         case _:
             return f"{name} {value}"

@@ -5,8 +5,9 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast.net.protocols.probes.omping_config import DEFAULT_GROUPS, TransportMethod
+from _mcast.net.protocols.probes.omping_config import TransportMethod
 from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import DEFAULT_GROUPS
 from _mcast.scenario.source.duration import text as seconds
 lazy from _mcast.scenario.sections.tools import OmpingUse
 from ..types.model import PlanStream

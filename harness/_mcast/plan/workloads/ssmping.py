@@ -6,9 +6,8 @@ from typing import Any, ClassVar, Self
 
 from _mcast.net.protocols.firewall.frames import EPHEMERAL_PORT
 from _mcast.net.protocols.probes.cast import AnswerCast
-from _mcast.net.protocols.probes.omping_config import DEFAULT_GROUPS
 from _mcast.net.wire.membership import Address
-from _mcast.net.wire.ssmping import group_of
+from _mcast.net.wire.ssmping import DEFAULT_GROUPS, group_of
 from _mcast.scenario.source.duration import text as seconds
 lazy from _mcast.scenario.sections.tools import AsmpingUse, SsmpingUse
 from ..types.model import PlanStream

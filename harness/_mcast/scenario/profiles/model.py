@@ -25,6 +25,10 @@ from _mcast.net.wire.membership import Address
 
 Value = bool | int | float | str | tuple[str, ...]
 """The value of a profile setting. A choice is represented by the keyword used in the profile file."""
+TIMEOUTS = frozenset({"membership_interval", "router_port_interval"})
+"""The settings for which 0 means that snooping entries never expire."""
+GROUP_LIMITS = frozenset({"most_groups", "most_groups_per_port"})
+"""The settings that limit the number of groups, where 0 means unlimited."""
 DERIVED = {
     "last_member_count": "last_member_count",
     "querier_defaults.startup_interval": "startup_interval_s",

@@ -2,9 +2,9 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
+from _mcast_site.changes.change_check.hosts.setting_effects import STRUCTURAL
 from _mcast_site.changes.change_check.line_diff import SettingChange
 from _mcast_site.ingest.configs.hooks import hooks_by_line
-from _mcast_site.ingest.configs.linux.links import DOWN, PEER_PORT
 from _mcast_site.ingest.configs.linux.running_state import RUNNING_STATE
 from _mcast_site.ingest.live_commands import is_covered, is_unmodelled
 from _mcast_site.ingest.outputs.base.text import Line
@@ -25,10 +25,6 @@ _SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan", OVS_INTERNAL})
 """The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""
 _OVS_BOND_MODES = frozenset({"lacp", "active-backup", "balance-slb", "balance-tcp"})
 _OVS_VLAN_MODES = frozenset({"access", "trunk", "native-tagged", "native-untagged"})
-_STRUCTURAL = frozenset(
-    {"mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT}
-)
-"""The settings that reach a replica through the interfaces, VLANs and addresses of its hosts."""
 
 
 def unsupported_interfaces(
@@ -197,7 +193,7 @@ def _ignored_settings(host: Host, name: str) -> dict[tuple[object, ...], Value]:
 
 def _applied_interface_keys(host: Host, name: str) -> set[str]:
     """Return the names of the settings that a replica applies to an interface."""
-    keys = {*_STRUCTURAL, *options.FLAGS}
+    keys = {*STRUCTURAL, *options.FLAGS}
     bridge = host.device.bridges.get(name)
     if bridge is not None:
         keys.update(options.OVS_BRIDGE if bridge.kind == OVS else options.BRIDGE)
@@ -214,7 +210,7 @@ def _applied_interface_keys(host: Host, name: str) -> set[str]:
 def _applied_port_keys(host: Host, name: str) -> set[str]:
     """Return the names of the settings that a replica applies to an interface as a bridge port."""
     interface = host.tracer.interfaces[name]
-    keys = set(_STRUCTURAL)
+    keys = set(STRUCTURAL)
     # A bridge without a master counts as a port of itself.
     bridge_name = interface.master or name
     bridge = host.device.bridges.get(bridge_name)

@@ -52,14 +52,14 @@ def test_duplicate_count_saturates_at_255():
     assert history(again, again).flow(1, "n1").heard["n2"][1] == 255
 
 
-def test_unplanned_datagrams_count_as_strays():
+def test_unplanned_datagrams_are_ignored():
     found = history(
         Arrived(at_s=1.0, stream=9, sender="n1", sequence=0, hosts=("n2",)),
         Arrived(at_s=1.0, stream=1, sender="#77", sequence=0, hosts=("n2",)),
         Arrived(at_s=1.0, stream=1, sender="n1", sequence=10**9, hosts=("n2",)),
         Sent(at_s=1.0, stream=9, sender="n1", first=0, count=3),
     )
-    assert found.strays == 6
+    assert found.flow(1, "n1") == history().flow(1, "n1")
 
 
 def test_failed_sends_do_not_count_as_sent():

@@ -26,6 +26,7 @@ from _mcast.plan.types.model import (
     Subject,
 )
 from _mcast.plan.types.tools import PlanTool
+from _mcast.scenario.profiles.model import GROUP_LIMITS
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 from ..host_load import end_time_s
 from ..paths import networks_until
@@ -44,7 +45,6 @@ _TIMEOUTS: dict[str, Callable[[SnoopingConfig], tuple[float, ...]]] = {
     ),
 }
 """The profile settings that act only when a timer expires, with those timers. A timer of 0 never expires."""
-_GROUP_LIMITS = frozenset({"most_groups", "most_groups_per_port"})
 _NEED_TOPOLOGY_CHANGE = ("on_topology_change", "topology_change_queries")
 _NEED_SWITCH_QUERIER = (
     "queries_from_zero",
@@ -83,7 +83,7 @@ class Influence:
             return True
         if not self.snoops:
             return setting not in _ENABLE_SNOOPING
-        if setting in _GROUP_LIMITS and isinstance(value, int):
+        if setting in GROUP_LIMITS and isinstance(value, int):
             return self.group_count < (value or math.inf)
         if setting == "above_most_groups":
             return self.group_count < math.inf

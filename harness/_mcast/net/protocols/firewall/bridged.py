@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 
 from .conditions import (
+    ALL_PORTS,
     AnyOf,
     Condition,
     Field,
@@ -33,7 +34,6 @@ from .set_walk import SetWalk, Step
 
 _MAX_FLAT_RULES = 20_000
 _PIM, _MLD_QUERY = 103, 130
-_PORTS = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.SOURCE_PORT_BYTES, Field.DESTINATION_PORT_BYTES)
 _MESSAGES = (Field.MESSAGE_TYPE, Field.MESSAGE_CODE)
 _COMMON = (Field.PROTOCOL, Field.SOURCE, Field.DESTINATION, Field.HOPS)
 _UNKNOWN_FIELDS = frozenset({Field.LENGTH, Field.NEXT_HEADER, Field.TCP_FLAGS})
@@ -93,7 +93,7 @@ def distinguishes_fragments(ruleset: Ruleset, version: int) -> bool:
     if ruleset.uses_conntrack(version):
         return False
     for rule in bridged_rules(ruleset):
-        tests_ports = any(part.field in _PORTS for part in simple_conditions(rule.conditions))
+        tests_ports = any(part.field in ALL_PORTS for part in simple_conditions(rule.conditions))
         if tests_ports or any(match.tests_fragments for match in rule.unknown_matches):
             return True
     return False
@@ -138,7 +138,7 @@ class Flattener:
         messages = (ICMP, IGMP) if version == 4 else (ICMPV6,)
         found: list[FlatRule] = []
         for protocol, protocols, fields in (
-            (UDP, exactly(Field.PROTOCOL, TCP, UDP), _PORTS),
+            (UDP, exactly(Field.PROTOCOL, TCP, UDP), ALL_PORTS),
             (messages[-1], exactly(Field.PROTOCOL, *messages), _MESSAGES),
             (_PIM, exactly(Field.PROTOCOL, TCP, UDP, *messages, negated=True), ()),
         ):

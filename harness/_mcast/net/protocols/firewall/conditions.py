@@ -47,6 +47,9 @@ class Field(Enum):
     """
 
 
+ALL_PORTS = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.SOURCE_PORT_BYTES, Field.DESTINATION_PORT_BYTES)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RangeCondition:
     """A firewall condition that compares a numeric packet field with a list of inclusive ranges.

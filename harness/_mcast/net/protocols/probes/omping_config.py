@@ -8,15 +8,10 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 from enum import Enum
-from ipaddress import IPv4Address, IPv6Address
 
 from _mcast.net.wire.membership import Address
+from _mcast.net.wire.ssmping import DEFAULT_GROUPS
 
-DEFAULT_GROUPS: dict[int, Address] = {
-    4: IPv4Address("232.43.211.234"),
-    6: IPv6Address("ff3e::4321:1234"),
-}
-"""Default group by IP version. The IPv4 group is in the SSM range (RFC 4607), regardless of the mode."""
 DEFAULT_PORT = 4321
 DEFAULT_PERIOD_S = 1.0
 DEFAULT_HOPS = 64

@@ -23,7 +23,8 @@ class SettingEffect:
 
 
 _NO_RISK = SettingEffect("", lambda _old, _new: True)
-_TRACED = ("mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT)
+STRUCTURAL = ("mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT)
+"""The settings that take effect through the interfaces, VLANs and addresses of a host."""
 
 
 def _is_not_slower(old_ms: int | None, new_ms: int | None) -> bool:
@@ -58,7 +59,7 @@ _IS_SAFE: Mapping[SafeChange, Callable[[Any, Any], bool]] = {
 _BOND_RISK = "the bond reacts differently to a failure"
 
 EFFECTS: Mapping[str, SettingEffect] = {
-    **dict.fromkeys((*_TRACED, "bond_mode"), _NO_RISK),
+    **dict.fromkeys((*STRUCTURAL, "bond_mode"), _NO_RISK),
     **{key: SettingEffect(row.risk or _BOND_RISK, _IS_SAFE[row.safe]) for key, row in BOND_OPTIONS.items()},
     **{key: SettingEffect(row.risk, _IS_SAFE[row.safe]) for key, row in BRIDGE_OPTIONS.items() if row.risk},
     "mode": SettingEffect(

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, summarize_address_range
 from itertools import product
 
-from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.conditions import ALL_PORTS, Field
 from _mcast.net.protocols.firewall.names import PROTOCOLS
 from _mcast.net.protocols.firewall.outcomes import (
     LARGE_SIZE,
@@ -31,7 +31,7 @@ from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts.firewall import FRONT_ENDS, AddressSet, FirewallRules
 from _mcast_site.facts.host_filters import Origin
 from _mcast_site.model.algorithms import group_by
-from _mcast_site.model.firewall import PORT_FIELDS, Table, tested_ranges
+from _mcast_site.model.firewall import Table, tested_ranges
 from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 
 _Network = IPv4Network | IPv6Network
@@ -100,7 +100,7 @@ class HostFirewalls:
         ports: set[int] = set()
         for rule in self._rules:
             if rule.can_match(Field.PROTOCOL, (UDP,)):
-                ports.update(*tested_ranges(rule, *PORT_FIELDS))
+                ports.update(*tested_ranges(rule, *ALL_PORTS))
         return [EPHEMERAL_PORT + 1, *sorted(ports - {0})]
 
     def drop(self, flow: HostFlow, *, is_bridged: bool = False) -> Drop | None:

@@ -10,7 +10,7 @@ from dataclasses import replace
 from ipaddress import ip_network
 from itertools import zip_longest
 
-from _mcast.net.protocols.firewall.conditions import Field
+from _mcast.net.protocols.firewall.conditions import ALL_PORTS, Field
 from _mcast.net.protocols.firewall.names import PROTOCOLS
 from _mcast.net.protocols.firewall.rules import FirewallRule, TooManyRulesError
 from _mcast_site.diagnosis.topics.firewall.firewalls import make_filter
@@ -20,15 +20,7 @@ from _mcast_site.facts.firewall import AddressSet, FirewallRules
 from _mcast_site.facts.gaps import GapKind
 from _mcast_site.facts.host_filters import Filtered, HostFilter, Origin
 from _mcast_site.facts.snooping import Family
-from _mcast_site.model.firewall import (
-    IP_TOOLS,
-    PORT_FIELDS,
-    ListedRule,
-    Listing,
-    Table,
-    may_drop,
-    tested_ranges,
-)
+from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Listing, Table, may_drop, tested_ranges
 from _mcast_site.model.openings import ALL_GROUPS
 from ..base.commands import normalise_command
 from ..base.output_format import Block, ParseContext, define_format
@@ -49,7 +41,7 @@ _SHORT_TITLE = re.compile(r"(?:num +)?target +prot ")
 _CLUSTER_TRAFFIC = {
     Field.PROTOCOL: [(PROTOCOLS[name], PROTOCOLS[name]) for name in ("vrrp", "pim")],
     Field.DESTINATION: [(int(groups[0]), int(groups[-1])) for groups in map(ip_network, ALL_GROUPS.values())],
-    **{field: [(5403, 5412)] for field in PORT_FIELDS},
+    **{field: [(5403, 5412)] for field in ALL_PORTS},
 }
 _FORWARDED = "firewall rules that drop forwarded packets, which can include bridged multicast"
 _UNEVALUATED = "the rule drops multicast or cluster traffic of a kind that the diagnosis does not evaluate"
