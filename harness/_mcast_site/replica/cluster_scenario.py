@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from _mcast.config.cluster import ClusterConfig, Transport
 from _mcast.config.linux_commands import command
 from _mcast.plan.workloads.knet import joining_s
-from _mcast.testing.scenario_data import BlockList, OneLine
+from _mcast.testing.scenario_data import BlockList, OneLine, Section
 from _mcast.testing.trial import duration
 from ..model.scripts.kernel_commands import Subject, Verb, parse_kernel_command
 from .hypotheses import Hypothesis
 from .kernel_state.model import HostChange
 from .lab_corosync import with_image
-from .linux_states import LinuxStates, Section, format_commands
+from .linux_states import LinuxStates, format_commands
 from .site_replica import SiteReplica
 
 FAULT, FIX = "fault", "fix"

@@ -11,12 +11,13 @@ from typing import Any
 from _mcast.analysis.verdicts.phrases import listed
 from _mcast.config.linux_commands import command
 from _mcast.net.wire.membership import Address
+from _mcast.testing.scenario_data import Section
 from ..diagnosis.topics.hosts.link_directions import Delivery, LinkDirection
 from ..health.comparison import HealthPattern, pattern_of
 from ..health.losses import Losses
 from ..health.symptom import Symptom
 from .application import QUORUM_DEVICE_LINK, addresses_on_link
-from .linux_states import Section, format_commands
+from .linux_states import format_commands
 from .site_replica import SiteReplica
 
 FOREIGN = "foreign-device"

@@ -4,11 +4,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from _mcast.config.linux_commands import LinuxCommand, command
-from _mcast.testing.scenario_data import BlockList, OneLine, variant_changes
+from _mcast.testing.scenario_data import BlockList, OneLine, Section, variant_changes
 from .kernel_state.model import HostChange, HostState, changes_to, commands_by_host
 from .site_replica import SiteReplica
 
-Section = dict[str, Any]
 _FLUSH = command("nft", "flush", "ruleset")
 _NETWORK, _FIREWALL, _FILES = "", "-firewall", "-files"
 """The parts of a host's state. The name of a state is that of its host, followed by the part."""

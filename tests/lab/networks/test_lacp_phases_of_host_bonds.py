@@ -193,7 +193,7 @@ def test_restarted_link_rejoins_without_waiting_for_the_slow_interval(tmp_path):
         silence_and_restore(lab, ("a.e1", "a.e2"), 120)
         for state in ("down", "up"):
             lab.sleep(1)
-            lab.nodes["a"].run("ip", "link", "set", "e1", state)
+            lab.do(linux={"node": "a", "commands": [f"ip link set e1 {state}"]})
         lab.expect(deliver="feed", after=6, until=20, result="all")
 
 

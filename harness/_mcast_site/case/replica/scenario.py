@@ -12,7 +12,7 @@ from _mcast.config.linux_commands import command
 from _mcast.engine.netns.workloads.paths import Path as TrafficPath
 from _mcast.net.protocols.firewall.packet import UDP
 from _mcast.testing.scenario_check import ScenarioCheck
-from _mcast.testing.scenario_data import BlockList, OneLine, variant_changes
+from _mcast.testing.scenario_data import BlockList, OneLine, Section, variant_changes
 from _mcast.testing.trial import duration
 from _mcast_site.model.changes import AddressRemoval, HostCommands, SwitchCommands
 from _mcast_site.model.names import match_device_name
@@ -23,7 +23,7 @@ from _mcast_site.replica.hypotheses import HypothesisKind
 from _mcast_site.replica.injection import Injections
 from _mcast_site.replica.investigation import Investigation
 from _mcast_site.replica.kernel_state.model import DeviceChange, HostChange
-from _mcast_site.replica.linux_states import LinuxStates, Section
+from _mcast_site.replica.linux_states import LinuxStates
 from _mcast_site.replica.plans import SOURCE, plan_of
 from _mcast_site.replica.site_replica import SiteReplica
 from ..presentation.content import CaseReport

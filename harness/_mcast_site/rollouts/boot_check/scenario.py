@@ -12,7 +12,7 @@ from _mcast.config.cluster import Transport
 from _mcast.config.linux_commands import command
 from _mcast.image_sources import ImageSource
 from _mcast.scenario.sections.nics import NIC_NAME
-from _mcast.testing.scenario_data import BlockList, OneLine
+from _mcast.testing.scenario_data import BlockList, OneLine, Section
 from _mcast.testing.trial import duration
 from _mcast_site.changes.change_check.hosts.boot_result import BootStage
 from _mcast_site.changes.needs.catalogue import Need, NeedKind
@@ -23,7 +23,7 @@ from _mcast_site.ingest.site_network.wiring import Card
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.scripts.unit_changes import configured_unit
 from _mcast_site.replica.lab_corosync import with_image
-from _mcast_site.replica.linux_states import Section, format_commands
+from _mcast_site.replica.linux_states import format_commands
 from _mcast_site.replica.plans import DEFAULT_MEMBERSHIP_S
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.steps import RolloutStep, perform

@@ -7,12 +7,11 @@ from typing import NamedTuple
 
 from _mcast.net.protocols.firewall.packet import TCP, UDP, VRRP
 from _mcast.net.wire.membership import Address
-from _mcast.testing.scenario_data import OneLine
+from _mcast.testing.scenario_data import OneLine, Section
 from _mcast.testing.trial import duration
 from _mcast_site.changes.needs.assessment import Assessment
 from _mcast_site.changes.needs.catalogue import Need, NeedKind
 from _mcast_site.changes.needs.delivery import Connection, Health
-from _mcast_site.replica.linux_states import Section
 from ..procedures.instructions.requirements import PingRequirement
 
 _PROTOCOLS = {TCP: "tcp", UDP: "udp", VRRP: "vrrp"}

@@ -10,7 +10,7 @@ from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ArgumentError, ExitCode
 from _mcast.output import OutputKind, write_output_folder
 from _mcast.terminal import wrap_lines
-from _mcast.testing.scenario_data import dump_scenario, with_auto_backend
+from _mcast.testing.scenario_data import Section, dump_scenario, with_auto_backend
 from _mcast.text import count, join_names
 from _mcast.verdict import Decision, can_hide_failure, decide
 from _mcast_site.changes.change_check.acceptance import (
@@ -27,7 +27,6 @@ from _mcast_site.changes.change_check.uncertain_failures import describe_decidin
 from _mcast_site.changes.needs.assessment import NeedResult
 from _mcast_site.changes.needs.catalogue import QUORUM
 from _mcast_site.changes.needs.delivery import Health
-from _mcast_site.replica.linux_states import Section
 from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from . import runbook_text

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from _mcast.config.cluster import ClusterConfig, Transport
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.image_sources import ImageSource
-from _mcast.testing.scenario_data import BlockList, OneLine
+from _mcast.testing.scenario_data import BlockList, OneLine, Section
 from _mcast.testing.trial import duration, fencing_section
 from _mcast_site.changes.needs.assessment import Assessment
 from _mcast_site.changes.needs.catalogue import QUORUM_DEVICE
@@ -22,7 +22,7 @@ from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.cluster_scenario import HEAVY_LOAD
 from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key
 from _mcast_site.replica.lab_corosync import with_image
-from _mcast_site.replica.linux_states import Section, format_commands
+from _mcast_site.replica.linux_states import format_commands
 from ..procedures.instructions.path_checks import required_pings
 from ..procedures.ordering.assessments import assessment_of, link_needs
 from ..procedures.ordering.steps import StepAction

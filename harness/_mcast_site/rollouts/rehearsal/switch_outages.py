@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.config.tree_timers import port_delay_s
+from _mcast.testing.scenario_data import Section
 from _mcast_site.changes.change_check.cluster_needs.old_token import (
     for_old_release,
     may_have_old_token,
@@ -19,7 +20,6 @@ from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.switches import SiteSwitch
 from _mcast_site.ingest.site_network.wiring import SwitchLink
 from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree, trunk_trees
-from _mcast_site.replica.linux_states import Section
 from _mcast_site.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.switch_effects import End, ends_of, switch_outages

@@ -55,8 +55,7 @@ class LacpSilences:
     def begin(self, link: LacpLink, ends: Collection[End], *, delays_timeout: bool) -> None:
         """Prepare for dropping all frames from one or both ends of a link."""
         if delays_timeout:
-            for end in ends:
-                self._lacpdus.repeat(end)
+            self._lacpdus.repeat(ends)
         if link not in self._silences:
             rates, changes = self._lacpdus.fast_rates(link), self._lacpdus.carrier_changes(link)
             self._silences[link] = _Silence(self._periods[link, changes], changes, rates)
@@ -76,6 +75,8 @@ class LacpSilences:
         now_s, rates = self._loop.now(), silence.fast_rates
         since_s = silence.periods.first_loss_s(FAST_INTERVAL_S if all(rates) else SLOW_INTERVAL_S)
         silence.periods.note(now_s, is_silent=False)
+        if rates:
+            self._lacpdus.keep_recent(link)
         if not (rates and delays_rejoin) or LACPDU in map(self.drops.get, link):
             return
         deaf_rates = [rates[1 - link.index(end)] for end in silence.ends]
@@ -106,7 +107,8 @@ class LacpSilences:
             self._late_members.discard((end.device, end.port))
             self._allow(end, LACPDU)
         if not is_restarted:
-            self._lacpdus.resume(link)
+            self._lacpdus.keep_recent(link)
+            self._lacpdus.repeat(link)  # restart the negotiation
 
     def _drop(self, end: End, match: Rule) -> None:
         self.drops[end] = match

@@ -1,7 +1,9 @@
 """Capture the last LACPDU of each member link, so that a lab can read its rates and send it again."""
 
 import socket
+from collections.abc import Iterable
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from _mcast.net.sockets.bpf import OUTGOING_LACPDUS
@@ -49,16 +51,16 @@ class LastLacpdus:
             self._taps[end] = Tap(interface, OUTGOING_LACPDUS, outgoing=True)
             self._loop.watch(self._taps[end].fileno(), partial(self._read, end))
 
-    def repeat(self, end: End) -> None:
-        """Send the last LACPDU of a link end again, if it is recent."""
-        if frame := self._recent(end):
-            self._taps[end].send(frame.port, frame.data)
-
-    def resume(self, link: LacpLink) -> None:
-        """Send the last LACPDUs of a link again, regardless of their age, to restart its negotiation."""
-        for end in link:
-            if frame := self._frames.get(end):
+    def repeat(self, ends: Iterable[End]) -> None:
+        """Send the last LACPDU of each link end again, if it is recent."""
+        for end in ends:
+            if frame := self._recent(end):
                 self._taps[end].send(frame.port, frame.data)
+
+    def keep_recent(self, link: LacpLink) -> None:
+        """Treat the last LACPDUs of a link as new, because the lab has dropped the later ones."""
+        for end in self._frames.keys() & link:
+            self._frames[end] = replace(self._frames[end], at_s=self._loop.now())
 
     def fast_rates(self, link: LacpLink) -> list[bool]:
         """Return whether each end requests the fast rate. The list is empty unless both ends run LACP."""

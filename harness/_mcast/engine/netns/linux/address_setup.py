@@ -8,9 +8,9 @@ namespaces keep the queue busy, these reports could arrive during the scenario a
 
 import time
 from collections.abc import Mapping
-from pathlib import Path
 
 from _mcast.errors import LabError
+from _mcast.net.sockets.memberships import THREAD_PROC_NET
 from .namespaces import inside
 
 IFA_F_NODAD = 0x02
@@ -18,7 +18,6 @@ IFA_F_NODAD = 0x02
 
 _LIMIT_S = 10.0
 _POLL_S = 0.0005
-_TABLES = Path("/proc/thread-self/net")
 _RTF_LOCAL = 0x8000_0000
 
 
@@ -55,4 +54,4 @@ def _has_pending_address() -> bool:
 
 
 def _rows(table: str) -> list[list[bytes]]:
-    return [line.split() for line in (_TABLES / table).read_bytes().splitlines()]
+    return [line.split() for line in (THREAD_PROC_NET / table).read_bytes().splitlines()]
