@@ -22,7 +22,7 @@ from .runner import backends, kernel_features
 lazy from ..net.protocols.dialect import Dialect
 lazy from ..net.sockets.packet import Tap
 lazy from ..plan.types.impairment import Impairment
-lazy from .images.installation import require_subordinate_ids
+lazy from .images import installation
 lazy from .kernels import building
 lazy from .netns.hosts.kernel_report_filter import mute_kernel
 lazy from .netns.links.fabric import Fabric
@@ -165,7 +165,9 @@ def _images() -> Iterator[Finding]:
     )
     if os.geteuid() != 0:
         cost = "you cannot use installed Debian images, from which nodes boot"
-        yield _try(SUBORDINATE_IDS, require_subordinate_ids, cure="apt-get install uidmap", cost=cost)
+        yield _try(
+            SUBORDINATE_IDS, installation.require_subordinate_ids, cure="apt-get install uidmap", cost=cost
+        )
 
 
 def _virtual_time() -> Iterator[Finding]:

@@ -23,7 +23,7 @@ from .runner.backends import AUTO, NETNS, VIRTUAL
 from .runner.kernel_features import FEATURES, MULTICAST_ROUTING, KernelFeature
 lazy from ..config.linux_commands import link_types
 lazy from ..plan.types.devices import HostCommand
-lazy from .host_checks import DATA_PLANE_CHECKS, Finding, run_kernel_checks
+lazy from . import host_checks
 lazy from .runner.request import RunRequest
 lazy from .virtual import VirtualBackend
 
@@ -221,7 +221,7 @@ def _support_in_virtual_time(plan: Plan) -> Support:
 def _support_in_namespaces(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks."""
     optional = _optional_features(plan)
-    wanted = {*DATA_PLANE_CHECKS, *(feature.name for feature in optional)}
+    wanted = {*host_checks.DATA_PLANE_CHECKS, *(feature.name for feature in optional)}
     for check in _kernel_checks(with_optional=bool(optional)):
         if not check.ok and check.name in wanted:
             return Support.LIMITED
@@ -266,6 +266,6 @@ def _has_namespaces() -> bool:
 
 
 @cache
-def _kernel_checks(*, with_optional: bool) -> tuple[Finding, ...]:
+def _kernel_checks(*, with_optional: bool) -> tuple[host_checks.Finding, ...]:
     backends.preload(NETNS, with_tools=False)  # the checks run in a child, which would repeat the imports
-    return run_kernel_checks(with_optional=with_optional)
+    return host_checks.run_kernel_checks(with_optional=with_optional)

@@ -17,7 +17,7 @@ from .coverage import find_untested_recoveries
 from .excess_losses import find_excess_losses
 from .other_runs import reproduce, with_failing_run
 from .variations import Variations
-lazy from .alternatives import with_alternatives
+lazy from . import alternatives
 lazy from .repetitions import with_repetitions
 
 
@@ -40,7 +40,7 @@ class Audit:
             return outcome
         batch = Batch(cache=Cache() if self.uses_cache else None, on_result=on_result)
         limit = alternatives_limit(self.alternatives, strict=self.strict)
-        outcome = with_alternatives(outcome, limit, batch, strict=self.strict)
+        outcome = alternatives.with_alternatives(outcome, limit, batch, strict=self.strict)
         return replace(with_repetitions(outcome, batch), strict=True) if self.strict else outcome
 
 

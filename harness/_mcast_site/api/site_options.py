@@ -13,7 +13,7 @@ from _mcast.platform_names import resolve_platform
 from _mcast.scenario.source import closest
 from ..model.host_settings.tools import TOOL_CHOICES
 from ..site_options import MULTICAST_STATES, NO_FENCING, SiteOptions
-lazy from ..ingest.configs.read import PLATFORMS
+lazy from ..ingest.configs import read
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
@@ -68,7 +68,7 @@ def _complete_image(text: str) -> str:
 
 def platform_names() -> list[str]:
     """Return the names of the configuration formats."""
-    return [platform.name for platform in PLATFORMS]
+    return [platform.name for platform in read.PLATFORMS]
 
 
 def as_strings(values: Iterable[FilePath] | FilePath) -> list[str]:

@@ -13,7 +13,7 @@ from _mcast.image_sources import ImageSource, parse_source
 from _mcast.net.protocols.knet.config import ping_timers
 from _mcast.scenario.cluster_config.old_versions import has_old_default_token
 from _mcast.text import join_names
-lazy from _mcast.engine.netns.sandbox.corosync_banner import corosync_banner
+lazy from _mcast.engine.netns.sandbox import corosync_banner
 from ..ingest.load import Site
 from ..ingest.outputs.cluster.daemon_state import parse_corosync_release
 from ..site_options import FLAGS
@@ -46,7 +46,7 @@ class LabCorosync:
     def _banner(self, on_progress: Callable[[str], None] = lambda _: None) -> str | None:
         """Return the output of ``corosync -v``, or None if this host cannot enter the image."""
         root = None if self.image is None else prepare(self.image, Path(), on_progress).root
-        return corosync_banner(root)
+        return corosync_banner.corosync_banner(root)
 
     def assumptions(self, source: str, *configs: ClusterConfig | None) -> Iterator[Assumption]:
         """Yield an assumption if the site runs another version. The lab has run with the ``configs``."""

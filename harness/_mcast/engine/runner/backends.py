@@ -17,7 +17,7 @@ lazy from ..common.base import Backend, Emit, Options
 lazy from ..kernels import cache
 lazy from ..virtual import VirtualBackend
 lazy from ..virtual.idle_kernels import booting_ahead
-lazy from .trial import check_virtual_time
+lazy from . import trial
 
 Factory = Callable[..., "Backend"]
 
@@ -126,7 +126,7 @@ def check_available(name: str, *, is_test: bool = False) -> None:
     backend = create(name)
     backend.check_host()
     if isinstance(backend, VirtualBackend):
-        check_virtual_time(backend, is_test=is_test)
+        trial.check_virtual_time(backend, is_test=is_test)
 
 
 def first_available(names: Iterable[str] = (NETNS, VIRTUAL), *, is_test: bool = False) -> str:

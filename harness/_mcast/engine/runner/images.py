@@ -23,9 +23,9 @@ from ..images.prepared import PreparedImage
 from .container_limits import container_assumptions, planned_uses
 from .events import Listener, PhaseEntered
 lazy from ..common.probe_programs import installed_program
-lazy from ..images.preparation import prepare
+lazy from ..images import preparation
+lazy from ..netns.sandbox import corosync_banner
 lazy from ..netns.sandbox.cgroups import is_delegated
-lazy from ..netns.sandbox.corosync_banner import corosync_banner
 lazy from ..netns.sandbox.image_root import can_remove_folders
 lazy from ..netns.workloads.installed_programs import required_programs
 lazy from ..node_programs.isolation import TOOL_PATH
@@ -45,7 +45,7 @@ def prepare_images(
     """
     prepared = {}
     for image in images:
-        prepared[image.name] = prepare(image.source, plan.file.parent, on_progress)
+        prepared[image.name] = preparation.prepare(image.source, plan.file.parent, on_progress)
     if not prepared:
         return plan, prepared
     problems = [*_missing_systemd(plan, prepared), *_missing_commands(plan, prepared)]
@@ -169,7 +169,7 @@ def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None
             continue
         if not any(image.name in plan.images_of(host) for host in tool.hosts):
             continue
-        banner = corosync_banner(prepared[image.name].root)
+        banner = corosync_banner.corosync_banner(prepared[image.name].root)
         if banner and (lacking := installed_program(tool).lacks(tool, banner)):
             message = f"{image.name}: {lacking}; use another image or the knet transport"
             raise ScenarioError.for_file(plan.file, message, line=image.line)

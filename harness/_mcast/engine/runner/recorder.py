@@ -38,7 +38,7 @@ from _mcast.plan.types.live_ports import PortStatus
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.real_programs import runs_real_programs
 from _mcast.scenario.source.duration import format_elapsed
-lazy from _mcast.analysis.verdicts.expected_faults import explain_expected_fault
+lazy from _mcast.analysis.verdicts import expected_faults
 lazy from _mcast.analysis.verdicts.programs import describe_misbehaviour
 from ..common.base import Backend, Options, is_cpu_bound
 from ..common.inspection import HostInspector
@@ -291,7 +291,7 @@ def find_fault_cause(history: History, verdicts: Iterable[Verdict]) -> str:
     """Return the cause of the expected symptom if a fault variant has passed, or else an empty string."""
     if history.plan.role != "fault" or overall(verdicts) is not Status.PASSED:
         return ""
-    return explain_expected_fault(history)
+    return expected_faults.explain_expected_fault(history)
 
 
 def _describe_fault(history: History) -> str:

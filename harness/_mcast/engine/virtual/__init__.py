@@ -16,7 +16,7 @@ lazy from _mcast.config.ovs_commands import VSCTL
 lazy from _mcast.plan.types.model import Plan
 lazy from ..common.base import Emit, Options
 lazy from ..common.programs import LabConnection
-lazy from ..kernels.cache import find, release
+lazy from ..kernels import cache
 lazy from ..netns import NetnsBackend
 lazy from ..netns.hosts.required_tools import tool_users
 lazy from ..netns.network.limits import refusals
@@ -60,7 +60,7 @@ class VirtualBackend:
     @property
     def kernel(self) -> str:
         """The release of the kernel in which labs run."""
-        return release(self._found())
+        return cache.release(self._found())
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return the reasons why this backend cannot run the plan.
@@ -145,4 +145,4 @@ class VirtualBackend:
                 run((machine,), plan, options, emit)
 
     def _found(self) -> Path:
-        return find(self._kernel)
+        return cache.find(self._kernel)

@@ -6,17 +6,15 @@ This uses a read-only rtnetlink request (RFC 3549, rtnetlink(7)), which requires
 from __future__ import annotations
 
 import socket
-import struct
 from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 
 from ..wire.membership import Address
-from .rtnetlink import dump, parse_attributes
+from .rtnetlink import ADDRESS_BODY, dump, parse_attributes
 
 _RTM_GETADDR, _RTM_NEWADDR = 22, 20
 _IFA_ADDRESS, _IFA_LOCAL, _IFA_BROADCAST = 1, 2, 4
-_MESSAGE = struct.Struct("=BBBBI")
 _LONGEST_WITH_BROADCAST = 30
 """The longest IPv4 prefix length for which a network has a broadcast address.
 
@@ -40,7 +38,7 @@ class OwnAddress:
 
 def own_addresses() -> tuple[OwnAddress, ...]:
     """Return the addresses of all network interfaces. Raises OSError if the netlink request fails."""
-    body = _MESSAGE.pack(socket.AF_UNSPEC, 0, 0, 0, 0)
+    body = ADDRESS_BODY.pack(socket.AF_UNSPEC, 0, 0, 0, 0)
     found = list[OwnAddress]()
     for message in dump(_RTM_GETADDR, body, _RTM_NEWADDR, "interface addresses"):
         found += _address(message)
@@ -49,10 +47,10 @@ def own_addresses() -> tuple[OwnAddress, ...]:
 
 def _address(message: bytes) -> Iterator[OwnAddress]:
     """Yield the address in an RTM_NEWADDR message, or nothing if it is not an IP address."""
-    family, prefix_length, _, _, index = _MESSAGE.unpack_from(message)
+    family, prefix_length, _, _, index = ADDRESS_BODY.unpack_from(message)
     if family not in (socket.AF_INET, socket.AF_INET6):
         return
-    values = parse_attributes(message[_MESSAGE.size :])
+    values = parse_attributes(message[ADDRESS_BODY.size :])
     packed = values.get(_IFA_LOCAL) or values.get(_IFA_ADDRESS)  # IFA_LOCAL is a tunnel's local end
     if packed is not None:
         address = ip_address(packed)

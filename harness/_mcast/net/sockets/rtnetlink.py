@@ -10,6 +10,8 @@ HEADER = struct.Struct("=IHHII")
 """struct nlmsghdr: the total length, type, flags, sequence number and port ID."""
 LINK_BODY = struct.Struct("=BxHiII")
 """struct ifinfomsg: the family, hardware type, interface index, flags and change mask."""
+ADDRESS_BODY = struct.Struct("=BBBBI")
+"""struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""
 RTM_NEWLINK, RTM_DELLINK, RTM_GETLINK, RTM_SETLINK = 16, 17, 18, 19
 RTM_NEWNEIGH, RTM_GETNEIGH = 28, 30
 _ATTRIBUTE = struct.Struct("=HH")

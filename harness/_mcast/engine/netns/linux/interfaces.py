@@ -9,7 +9,7 @@ import socket
 import struct
 
 from _mcast.net.sockets.local_addresses import own_addresses
-from _mcast.net.sockets.rtnetlink import HEADER, LINK_BODY, RTM_SETLINK, parse_attributes
+from _mcast.net.sockets.rtnetlink import ADDRESS_BODY, HEADER, LINK_BODY, RTM_SETLINK, parse_attributes
 from _mcast.net.wire.ethernet import MAC_LENGTH
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PlanHost
@@ -25,8 +25,6 @@ IGMPV2_REPORT_INTERVAL_MS = 10_000
 IGMPV3_REPORT_INTERVAL_MS = 1_000
 """The kernel's default intervals between the unsolicited reports of an interface."""
 _SIOCSIFFLAGS = 0x8914
-_ADDRESS_BODY = struct.Struct("=BBBBI")
-"""struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""
 _RTM_GETADDR = 22
 _IFA_ADDRESS, _IFA_LOCAL = 1, 2
 _IFA_F_DADFAILED, _IFA_F_TENTATIVE = 0x08, 0x40
@@ -48,10 +46,10 @@ def find_address(address: Address) -> tuple[int, bool]:
     """
     found = (0, False)
     with NetlinkSocket() as netlink:
-        request = encode_request(_RTM_GETADDR, NLM_F_DUMP, bytes(_ADDRESS_BODY.size))
+        request = encode_request(_RTM_GETADDR, NLM_F_DUMP, bytes(ADDRESS_BODY.size))
         for message in list(netlink.dump(request)):
-            _, _, flags, _, index = _ADDRESS_BODY.unpack_from(message, HEADER.size)
-            values = parse_attributes(message[HEADER.size + _ADDRESS_BODY.size :])
+            _, _, flags, _, index = ADDRESS_BODY.unpack_from(message, HEADER.size)
+            values = parse_attributes(message[HEADER.size + ADDRESS_BODY.size :])
             if values.get(_IFA_LOCAL, values.get(_IFA_ADDRESS)) != address.packed or flags & _IFA_F_DADFAILED:
                 continue
             if (link := _link_flags(netlink, index)) & _IFF_UP:
