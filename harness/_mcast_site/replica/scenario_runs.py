@@ -75,8 +75,7 @@ class ScenarioRuns:
             self._budget.check()
         if outcome.is_stalled or outcome.is_timed_out:
             raise StalledError("virtual time stopped in the replica, because the lab was never idle")
-        if outcome.error is not None:
-            raise outcome.error
+        outcome.raise_error()
         if outcome.folder is None:
             raise LabError("a run of the replica left no records")
         if disturbance := _invalidating_disturbance(outcome):

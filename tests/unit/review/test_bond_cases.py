@@ -92,6 +92,22 @@ def test_suspended_fast_bond_recovers_within_a_window(restore_s, window, result,
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 
 
+@pytest.mark.parametrize(
+    ("restore_s", "window", "is_withheld"),
+    [
+        (35, (36, 75), False),
+        (55, (56, 69), False),
+        (55, (80, 88), True),
+        (71, (95, 104), True),
+        (71, (106, 110), False),
+    ],
+)
+def test_third_lacpdu_can_arrive_just_after_the_timeout(restore_s, window, is_withheld):
+    """Linux then drops the frames of 0.2 s, up to 33 s after the repair."""
+    codes = lacp_codes("slow", "n1", restore_s, window, "all")
+    assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
+
+
 @pytest.mark.parametrize(("repaired_s", "is_withheld"), [(2, True), (34, False)])
 def test_brief_repair_does_not_restart_the_timeout_in_every_phase(repaired_s, is_withheld):
     """Each silence lasts 50 s. After a repair of 2 s, Linux suspends the bond in seven of eight phases."""
@@ -103,7 +119,7 @@ def test_brief_repair_does_not_restart_the_timeout_in_every_phase(repaired_s, is
     for from_s in (10, 60 + repaired_s):
         timeline.append({"at": f"{from_s}s", "silence": {"between": ["n1", "sw"]}})
         timeline.append({"at": f"{from_s + 50}s", "restore": {"between": ["n1", "sw"]}})
-    expectation = {"from": f"{112 + repaired_s}s", "result": "all"}
+    expectation = {"from": f"{112 + repaired_s}s", "result": {"loss": {"at_most": "2%"}}}
     codes = withholding_codes(network, expectation, timeline=timeline, duration="200s")
     assert codes == ({Code.RANDOM_OUTCOME} if is_withheld else set())
 

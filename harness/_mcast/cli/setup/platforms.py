@@ -115,11 +115,9 @@ def _cells(pool: Pool, profile: Profile, situation: Situation) -> tuple[str, ...
     """
     key = _key(profile, situation)
     outcome = pool.wait(key)
-    if outcome.interrupted:
-        raise KeyboardInterrupt
     if outcome.error is not None:
         outcome.error.add_note(f"while running {key}")
-        raise outcome.error
+    outcome.raise_error()
     if outcome.folder is None:
         raise LabError(f"{key}: {outcomes.line(outcome, colour=False)}")
     if outcome.delay_s > _MAX_DELAY_S:

@@ -342,13 +342,17 @@ class Aggregates:
         self._silences[member.aggregate.host, member.cable].note(at_s, is_silent=any(deaf))
         for side in _SIDES:
             removal = self._removal(member, side, deaf, at_s)
+            interval_s = _LACP_INTERVALS_S[member.aggregate.rate_of(member.cable, side)]
+            # After two lost LACPDUs, the third one can arrive just after the timeout.
+            may_lapse = late_sides == (side,) and removal is None and not has_regained
             if removal is not None:
                 delay_s, why = removal
             elif written.mode is BondMode.LACP:
                 is_prompt = member.is_early and not (side in late_sides or has_regained)
                 next_s = self._next_lacpdu_s(member, at_s, is_late=side in late_sides)
                 wait_s = WAIT_WHILE_S + (_HANDSHAKE_S if has_regained and side in late_sides else 0.0)
-                delay_s = max(0.0 if is_prompt else wait_s, next_s - at_s)
+                lapse_s = interval_s * LONGEST_TICK + _HANDSHAKE_S if may_lapse else 0.0
+                delay_s = max(0.0 if is_prompt else wait_s, next_s - at_s, lapse_s)
                 why = "the link has recovered"
             else:
                 delay_s, why = _carrier_detection_s(written), "the link has recovered"
@@ -357,9 +361,8 @@ class Aggregates:
             if timer.carries and is_delayed and has_regained:
                 timer = replace(timer, due_s=round(timer.due_s + written.updelay_s, 9))
             pending = self._timers.get((member.aggregate.host, member.cable, side))
-            is_imminent = pending and not pending.carries and pending.due_s < at_s + FAST_INTERVAL_S
-            if pending and is_imminent and timer.carries and late_sides == (side,):
-                timer = replace(pending, successor=timer)  # the next LACPDU can arrive just after the timeout
+            if may_lapse and pending and not pending.carries and pending.due_s < at_s + interval_s:
+                timer = replace(pending, successor=timer)
             self._schedule(member, side, timer)
             if written.mode is not BondMode.LACP:
                 self._skip_updelay(member.aggregate, side, at_s)
