@@ -311,6 +311,17 @@ KERNEL_CASES = {
         timeline: [{at: 15s, remove_address: n3}]
         expect: [{cluster: ring, at: 35s, ring: {n1: [n1, n2], n2: [n1, n2]}}]
     """,
+    "start of an MLDv1 host does not move the queries": """
+        duration: 40s
+        network:
+          switches: {br0: {querier: on}, br1: {}}
+          links: [[br0, br1]]
+          nodes: {src: {on: br0}, rx: {on: br1, mld_version: 1}}
+        traffic: {feed: {group: "ff15::7", senders: src, receivers: rx}}
+        expect:
+          - {queries: rx, protocol: mld, from: 1s, until: 25s, count: 0}
+          - {queries: rx, protocol: mld, from: 25s, count: 1}
+    """,
     "step precedes a discovery": """
         duration: 20s
         network:

@@ -61,8 +61,7 @@ class ScenarioCheck:
     def _verify_variant(self, variant: LoadedVariant) -> Outcome:
         run = self.run(build(variant))
         outcome = with_review(run.outcome, run.records, variant)
-        if outcome.interrupted:
-            raise KeyboardInterrupt
+        outcome.raise_error()
         if self.backend != MODEL:
             outcome = with_lab_controls(variant, outcome, self._run_control)
         if outcome.status is not Status.PASSED:

@@ -141,8 +141,7 @@ def _review(
     exempt = (Acceptance(code=code, subject=name, why="settled") for code in settled for name in subjects)
     prediction = predict_or_interrupt(replace(plan, accepted=(*plan.accepted, *exempt)))
     outcome = assess(prediction.outcome, prediction.records, variant)
-    if outcome.interrupted:
-        raise KeyboardInterrupt
+    outcome.raise_error()
     return tuple(without_command(item) for item in outcome.review.doubts if item.code not in settled)
 
 

@@ -69,8 +69,6 @@ class ScenarioRuns:
             self._budget.check()
         outcome = self._runs.wait(key)
         self._finished.add(key)
-        if outcome.interrupted:
-            raise KeyboardInterrupt
         if outcome.is_timed_out:
             self._budget.check()
         if outcome.is_stalled or outcome.is_timed_out:

@@ -135,6 +135,39 @@ def test_older_host_beside_a_member_with_sources_is_an_assumption(forced, expect
     assert doubts_of(network, "group: 232.1.1.1, source_specific: on", join, ALL) == expected
 
 
+def test_source_that_ages_out_beside_an_older_host_withholds_the_pass():
+    """If the older report arrives first, Linux excludes the source from 260 s on, and never recovers."""
+    outcome = predicted("""
+        scenario: A source ages out
+        duration: 420s
+        network:
+          switches: {br1: {source_filtering: on}, desk: {profile: unmanaged}}
+          links: [[br1, desk]]
+          routers: {r1: {on: br1, mld_querier: {version: 1}}}
+          nodes: {src: {on: br1}, rx: {on: desk}, old: {on: desk, mld_version: 1}}
+        traffic: {feed: {group: "ff35::77", senders: src, receivers: [rx, old], source_specific: on}}
+        expect: [{deliver: feed, from: 300s, result: all}]
+    """)
+    assert outcome.status is Status.PASSED
+    assert {item.parameter("cause") for item in outcome.counterexamples} == {"older-report"}
+
+
+def test_host_returns_to_mldv2_when_its_bond_regains_a_carrier():
+    """The bond misses the MLDv1 query at link-up, so its MLDv2 report cannot suppress the other host."""
+    outcome = predicted("""
+        scenario: A bond regains its carrier
+        duration: 170s
+        network:
+          switches: {br1: {}, br2: {querier: on}}
+          links: [[br1, br2]]
+          nodes: {rx: {on: br1}, src: {bond: {mode: active-backup, on: [br1, br1]}}}
+        traffic: {feed: {group: "ff15::77", senders: src, receivers: [rx, src]}}
+        timeline: [{at: 94s, power_off: br1}, {at: 139s, power_on: br1}]
+        expect: [{deliver: feed, to: rx, from: 153s, result: all}]
+    """)
+    assert outcome.status is Status.PASSED
+
+
 @pytest.mark.parametrize(
     ("mode", "bonded", "stream", "timeline", "expected"),
     [

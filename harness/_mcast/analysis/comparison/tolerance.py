@@ -11,18 +11,13 @@ from collections.abc import Iterator
 
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.wire.membership import Query
-from _mcast.plan.settings.hosts import UNSOLICITED_V3_S, longest_response_s, queriers_at_start
+from _mcast.plan.settings import hosts as host_settings
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.profiles import DataPlane
 from ..observations.history import History
 from ..verdicts.host_load import lateness_s
 from .model import Tolerance
 
-UNSOLICITED_V2_S = 10.0
-"""The Unsolicited Report Interval, in seconds, of the older protocol versions (RFC 2236 section 8.10).
-
-The interval applies if a host or querier uses an older version of IGMP or MLD.
-"""
 _TIMER_WHEEL_SLACK = 1 / 8
 """Linux rounds a timer up by at most an eighth of its interval (kernel/time/timer.c)."""
 _NOTABLE_S = 1e-3
@@ -43,7 +38,7 @@ def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
     parts = (
         (max_report_delay_s(plan), "hosts send and repeat their reports after random delays"),
         (
-            longest_response_s(plan),
+            host_settings.longest_response_s(plan),
             "queries and reports may have been sent up to that long before the scenario started",
         ),
         (SETTLES_IN_REAL_S * plan.speed, "a lab takes time to settle"),
@@ -65,7 +60,7 @@ def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
 
 def max_report_delay_s(plan: Plan) -> float:
     """Return the longest random delay before any host in the plan sends a report."""
-    queriers = (*queriers_at_start(plan), *_later_queriers(plan))
+    queriers = (*host_settings.queriers_at_start(plan), *_later_queriers(plan))
     old = [querier.version < querier.dialect.records_version for querier in queriers]
     for host in plan.nodes:
         old += [version < dialect.records_version for dialect, version in host.forced_version.items()]
@@ -73,7 +68,8 @@ def max_report_delay_s(plan: Plan) -> float:
     forged = (action.forgery.message for action in plan.actions if action.forgery is not None)
     response_times = [querier.max_response_s for querier in queriers]
     response_times += [message.max_response_s for message in forged if isinstance(message, Query)]
-    return max((UNSOLICITED_V2_S if any(old) else UNSOLICITED_V3_S, *response_times))
+    interval_s = host_settings.UNSOLICITED_V2_S if any(old) else host_settings.UNSOLICITED_V3_S
+    return max((interval_s, *response_times))
 
 
 def _later_queriers(plan: Plan) -> Iterator[QuerierConfig]:

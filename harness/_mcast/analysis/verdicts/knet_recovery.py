@@ -19,7 +19,8 @@ _OUTAGE_AFTER = {
     ActionKind.RESTORE: ActionKind.SILENCE,
     ActionKind.HEAL: ActionKind.PARTITION,
 }
-_CARRIER_DELAY_S = 1.0
+CARRIER_DELAY_S = 1.0
+"""The time by which Linux can delay a carrier event or repeat an ARP request."""
 _PHASE_ERROR_S = 0.6
 _DRIFT = 0.01
 """The fraction by which kronosnet's timers can run late, because each tick oversleeps."""
@@ -38,7 +39,7 @@ def brief_returns(history: History, cluster: PlanCorosync) -> Iterator[Period]:
         if repair.kind not in _OUTAGE_AFTER:
             continue
         for fault in actions[index:]:
-            if fault.at_s > repair.at_s + needed_s + _CARRIER_DELAY_S:
+            if fault.at_s > repair.at_s + needed_s + CARRIER_DELAY_S:
                 break
             if _undoes(fault, repair) and _has_unreachable_peer(history, cluster, repair.at_s):
                 yield repair.at_s, fault.at_s

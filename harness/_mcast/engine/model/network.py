@@ -259,9 +259,12 @@ class Network:
         self.flows.paths.clear()
         if (near.device, port) not in self.stp_bridges.ports:
             switch.port_changed(port, up=up)
-        host = self.hosts.get(near.far_device)
-        if gains_carrier and host is not None and host.is_native:
-            # When the carrier comes up, the kernel resends MLD reports but not IGMP reports.
+        if gains_carrier:
+            self._report_carrier(near)
+
+    def _report_carrier(self, near: LinkEnd) -> None:
+        """Let the kernel of a host at the far end resend its MLD reports, but not its IGMP reports."""
+        if (host := self.hosts.get(near.far_device)) is not None and host.is_native:
             host.rejoin((Dialect.MLD,), carrier=True)
             host.link_up()
 
@@ -336,8 +339,10 @@ class Network:
 
     def change_over(self, bond: str, ports: Iterable[str]) -> None:
         """Fail over a bond, so that only the member links on the given ports are active."""
-        self._standing_by.carry(bond, ports)
+        gains_carrier = self._standing_by.carry(bond, ports)
         self.flows.paths.clear()
+        for near in self.switches[bond].ends.values() if gains_carrier else ():
+            self._report_carrier(near)
 
     def report_again(self, host: str) -> None:
         """Make a host send membership reports for all its groups immediately."""
@@ -431,10 +436,11 @@ class BondLinks:
                 up = up and key not in self._standing_by
         near.up = far.up = up
 
-    def carry(self, bond: str, ports: Iterable[str]) -> None:
-        """Fail over a bond, so that only the member links on the given ports are active."""
-        carrying = set(ports)
-        for a, b in self._cables.items():
-            if a[0] == bond:
-                (self._standing_by.discard if a[1] in carrying else self._standing_by.add)(a)
-                self._ends[a].up = self._ends[b].up = self._up[a] and a[1] in carrying
+    def carry(self, bond: str, ports: Iterable[str]) -> bool:
+        """Activate only the member links on the given ports, and return whether the bond gains a carrier."""
+        carrying, members = set(ports), [end for end in self._cables if end[0] == bond]
+        was_down = self._standing_by.issuperset(members)
+        for end in members:
+            (self._standing_by.discard if end[1] in carrying else self._standing_by.add)(end)
+            self._ends[end].up = self._ends[self._cables[end]].up = self._up[end] and end[1] in carrying
+        return was_down and bool(carrying)

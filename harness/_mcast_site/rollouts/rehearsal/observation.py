@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from itertools import combinations
 
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.verdicts.availability import Availability, gaps
+from _mcast.analysis.verdicts.availability import Availability, Period, gaps
 from _mcast.analysis.verdicts.crashes import describe_failed_start
 from _mcast.analysis.verdicts.fencing import assess_cluster, severity
 from _mcast.analysis.verdicts.model import FencingState, NodeFencing
@@ -30,7 +30,6 @@ from .scenario import RehearsalScenario, may_flap
 from .schedule import Slot, new_ring_s
 from .step_records import StepRecords
 
-_Period = tuple[float, float]
 _Ring = tuple[str, ...]
 _MAX_REPORTED_MESSAGES = 2
 _RECOVERY_S = 2.0
@@ -61,8 +60,8 @@ class StepResult:
     """The length up to which a stall is not noticed."""
     fencing: NodeFencing | None = None
     fenced: tuple[str, ...] = ()
-    inquorate: Mapping[str, Sequence[_Period]] = field(default_factory=dict)
-    stalls: Mapping[str, Sequence[_Period]] = field(default_factory=dict)
+    inquorate: Mapping[str, Sequence[Period]] = field(default_factory=dict)
+    stalls: Mapping[str, Sequence[Period]] = field(default_factory=dict)
     deadline_s: float | None = None
     was_down: bool = False
     """Whether no node worked before the step, so that the step cannot interrupt anything."""
@@ -229,10 +228,10 @@ class Observer:
 
     def _periods_without_quorum(
         self, slot: Slot, running: Sequence[str], inquorate_nodes: Sequence[str], since_s: float
-    ) -> dict[str, Sequence[_Period]]:
+    ) -> dict[str, Sequence[Period]]:
         """Return the periods of each node. ``inquorate_nodes`` have no quorum at the check."""
         started = slot.transition.step.devices(StepAction.START, StepAction.RESTART)
-        periods_by_node: dict[str, Sequence[_Period]] = {}
+        periods_by_node: dict[str, Sequence[Period]] = {}
         for node in running:
             if node in started:
                 continue
@@ -245,10 +244,10 @@ class Observer:
                 periods_by_node[node] = [(since_s, slot.end_s)]
         return periods_by_node
 
-    def _stalls(self, slot: Slot, running: Sequence[str], since_s: float) -> dict[str, list[_Period]]:
+    def _stalls(self, slot: Slot, running: Sequence[str], since_s: float) -> dict[str, list[Period]]:
         """Return the periods in which each running node receives no message."""
         started = slot.transition.step.devices(StepAction.START, StepAction.RESTART)
-        stalls: dict[str, list[_Period]] = {}
+        stalls: dict[str, list[Period]] = {}
         for pause in self._availability.pauses_between(since_s, slot.end_s):
             # A node that starts receives nothing at first, which counts only if it lasts beyond the check.
             is_start = pause.node in started and pause.until_s <= slot.check_s
@@ -287,7 +286,7 @@ class Observer:
         slot: Slot,
         working: set[str],
         inquorate_nodes: Sequence[str],
-        stalls: Mapping[str, Sequence[_Period]],
+        stalls: Mapping[str, Sequence[Period]],
     ) -> str:
         """Describe how the cluster is unhealthy when a step is checked, or return an empty string."""
         running = slot.transition.after.running
@@ -317,7 +316,7 @@ class Observer:
         members = {node: cluster_log.members(self._cluster.number, node, slot.check_s) for node in nodes}
         return describe_split(members, self._cluster.is_quorate)
 
-    def _still_stalled(self, slot: Slot, stalls: Mapping[str, Sequence[_Period]]) -> list[str]:
+    def _still_stalled(self, slot: Slot, stalls: Mapping[str, Sequence[Period]]) -> list[str]:
         """Return the nodes whose messages are overdue when a step is checked."""
         overdue_s = slot.check_s - self._availability.regular_s
         nodes = []
@@ -531,7 +530,7 @@ def _configured_links(links: Iterable[DownLink], state: SiteState) -> frozenset[
     return frozenset(link for link in links if link.link in link_addresses(state.config, link.peer))
 
 
-def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -> float:
+def _longest_s(periods: Mapping[str, Sequence[Period]], nodes: Iterable[str]) -> float:
     """Return the length of the longest period of any of some nodes, or 0."""
     return max((until_s - from_s for node in nodes for from_s, until_s in periods[node]), default=0.0)
 

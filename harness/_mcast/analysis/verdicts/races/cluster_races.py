@@ -27,7 +27,7 @@ from ..availability import Availability, Period, clipped
 from ..cluster_periods import evaluate_cluster_expectation
 from ..filters.tokens import has_stateful_token_filter
 from ..host_load import end_time_s
-from ..knet_recovery import brief_returns, late_returns
+from ..knet_recovery import CARRIER_DELAY_S, brief_returns, late_returns
 from ..model import Status, Verdict
 from .random_outcomes import HEAVY_LOSS, lossy_periods
 
@@ -45,8 +45,6 @@ _SAFE_KNET_OUTAGE_TOKENS = 0.2
 """The corresponding outage for kronosnet, where one lost ping can take a link down."""
 _BRIEF_LOSS_TOKENS = 0.5
 """The longest time without a ring that another phase of the timers could avoid, in token timeouts."""
-_CARRIER_DELAY_S = 1.0
-"""The time by which Linux can delay a carrier event or repeat an ARP request."""
 _DELAYED_OUTAGES = frozenset({ActionKind.LINK_DOWN, ActionKind.REMOVE_ADDRESS})
 _OUTAGE_STARTS = frozenset({*_DELAYED_OUTAGES, ActionKind.SILENCE, ActionKind.PARTITION, ActionKind.PAUSE})
 _OUTAGE_ENDS = frozenset(
@@ -345,7 +343,7 @@ class ClusterRaces:
             if action.kind not in _OUTAGE_STARTS:
                 continue
             from_s, until_s = action.at_s, action.at_s + token_s + self._margin_s
-            delay_s = _CARRIER_DELAY_S if action.kind in _DELAYED_OUTAGES else 0.0
+            delay_s = CARRIER_DELAY_S if action.kind in _DELAYED_OUTAGES else 0.0
             unsafe_s = from_s + max(safe_s - delay_s, 0.0)
             if _has_time(ends_s, unsafe_s, until_s) and not _has_time(losses_s, from_s, until_s):
                 yield from_s, until_s

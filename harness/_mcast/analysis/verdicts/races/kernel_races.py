@@ -2,6 +2,7 @@
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
+from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.plan.types.model import Action, ActionKind, Plan
 from ..defaults.vendor_defaults import Domain, Evaluated
@@ -47,7 +48,8 @@ def may_omit_older_member(history: History, evaluated: Evaluated, domain: Domain
 
     The kernel forwards a listed source from a separate entry. A port that joins with an older report is added
     to that entry only when a later report lists a new source (br_multicast_sg_add_exclude_ports).
-    A port that accepts all sources can list one too, which the records do not show.
+    A port that accepts all sources can list one too, which the records do not show. If that source ages out,
+    the port excludes it for as long as older reports arrive.
     """
     has_older_querier = any(querier.version < domain.dialect.records_version for querier in domain.queriers)
     if not (has_older_querier or domain.mixes_versions):
@@ -61,6 +63,8 @@ def may_omit_older_member(history: History, evaluated: Evaluated, domain: Domain
         for event in history.switches.until(name, evaluated.until_s):
             if not isinstance(event, TableUpdate) or event.group not in groups:
                 continue
+            if domain.mixes_versions and event.cause.kind is CauseKind.SOURCE_AGED:
+                return True
             ports = filters[event.group]
             may_be_listed = bool(ports) and event.group in with_sources and switch.configs[0].source_filtering
             if may_be_listed and event.at_s > 0 and event.port not in ports and not event.filter:

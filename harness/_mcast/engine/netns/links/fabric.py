@@ -422,13 +422,13 @@ class Fabric:
                 self._host_request(host, (message,))
 
     def renew_addresses(self, host: str) -> None:
-        """Remove and re-add a host's IPv6 addresses.
-
-        This makes the host leave and rejoin the multicast groups that belong to those addresses.
-        """
-        inet6 = self._hosts[host].inet6
-        if inet6 is not None:
-            index = self._hosts[host].index
+        """Add a host's IPv6 addresses again, so that it reports the groups that belong to them."""
+        index, inet6 = self._hosts[host].index, self._hosts[host].inet6
+        if inet6 is not None and inet6.mld_version == 1:
+            # A removal would send a Done, which advances a Linux bridge's next general query.
+            with suppress(RefusedError):  # the kernel sends the reports before it rejects the duplicate
+                self._host_request(host, host_ipv6.addresses(index, inet6)[:1])
+        elif inet6 is not None:
             gone = host_ipv6.addresses(index, inet6, gone=True)
             self._host_request(host, (*gone, *host_ipv6.addresses(index, inet6)))
 
