@@ -165,9 +165,8 @@ def _images() -> Iterator[Finding]:
     )
     if os.geteuid() != 0:
         cost = "you cannot use installed Debian images, from which nodes boot"
-        yield _try(
-            SUBORDINATE_IDS, installation.require_subordinate_ids, cure="apt-get install uidmap", cost=cost
-        )
+        cure = "apt-get install uidmap"
+        yield _try(SUBORDINATE_IDS, installation.require_subordinate_ids, cure=cure, cost=cost)
 
 
 def _virtual_time() -> Iterator[Finding]:

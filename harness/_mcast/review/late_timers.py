@@ -48,14 +48,15 @@ def with_late_forwarding(plan: Plan) -> Iterator[tuple[str, Plan]]:
 
 
 def _delay_actions(actions: Sequence[Action], late_s: Mapping[float, float]) -> tuple[Action, ...]:
-    """Delay the actions of the spanning tree. None overtakes another, because that could close a loop."""
+    """Delay the actions of the spanning tree. None overtakes a link change, which could close a loop."""
     delayed = []
-    at_s = math.inf
+    limit_s = math.inf
     for action in reversed(actions):
         is_by_tree = action.text.startswith(SPANNING_TREE_PREFIX)
-        at_s = min(at_s, late_s.get(action.at_s, action.at_s) if is_by_tree else action.at_s)
+        at_s = min(limit_s, late_s.get(action.at_s, action.at_s)) if is_by_tree else action.at_s
+        limit_s = at_s if is_by_tree or action.ends or action.impaired or action.switches else limit_s
         delayed.append(replace(action, at_s=at_s, block=action.block and _delay_end(action.block, late_s)))
-    return tuple(reversed(delayed))
+    return tuple(sorted(reversed(delayed), key=lambda action: action.at_s))  # noqa: C414  a stable sort
 
 
 def _delay_end[Period: (PortBlock, PortTimer)](period: Period, late_s: Mapping[float, float]) -> Period:

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from _mcast.analysis.observations.model import Igmp
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.predict import predict
 from _mcast.plan.build import build_all
@@ -150,6 +151,23 @@ def test_source_that_ages_out_beside_an_older_host_withholds_the_pass():
     """)
     assert outcome.status is Status.PASSED
     assert {item.parameter("cause") for item in outcome.counterexamples} == {"older-report"}
+
+
+@pytest.mark.parametrize(("version", "report_s"), [(1, 20.0), (2, 20.025)])
+def test_only_an_mldv1_host_reports_at_once_when_its_carrier_returns(version, report_s):
+    text = f"""
+        scenario: The carrier returns
+        duration: 30s
+        network:
+          switches: {{br1: {{}}}}
+          nodes: {{src: {{on: br1}}, rx: {{on: br1, mld_version: {version}}}}}
+        traffic: {{feed: {{{IPV6}, senders: src, receivers: rx}}}}
+        timeline: [{{at: 15s, link_down: rx}}, {{at: 20s, link_up: rx}}]
+        expect: [{{deliver: feed, from: 21s, result: all}}]
+    """
+    (plan,) = build_all(Path("case.scenario.yaml"), text=text)
+    reports = (item for item in predict(plan).records if isinstance(item, Igmp) and item.at_s >= 20)
+    assert next(reports).at_s == pytest.approx(report_s)
 
 
 def test_host_returns_to_mldv2_when_its_bond_regains_a_carrier():

@@ -256,14 +256,14 @@ class SimulatedHost:
             if (machine := self._machine(dialect)) is None:
                 continue
             reports = machine.rejoin(self._events.now, carrier=carrier)
-            if dialect is Dialect.MLD and self.is_native and reports:
+            if dialect is Dialect.MLD and self.is_native and reports and machine.version > 1:
                 send = partial(self._send_pending, machine, machine.version, reports)
                 self._events.at(self._events.now + REPORT_DELAY_S, send)
             else:
                 self._carry_out(machine, reports)
 
     def _send_pending(self, machine: MembershipHost, version: int, reports: Iterable[Effect]) -> None:
-        """Send MLD reports after the query that a link-up triggers. An MLDv1 query cancels MLDv2 reports."""
+        """Send MLDv2 reports after the query that a link-up triggers. An MLDv1 query cancels them."""
         if machine.version == version:
             self._carry_out(machine, reports)
 
