@@ -200,3 +200,13 @@ def test_late_forwarding_keeps_the_order_of_the_actions():
     assert [action.text for action in late.actions] == [action.text for action in plan.actions]
     assert times_s == sorted(times_s)
     assert times_s[-1] == pytest.approx(100.5 + 30 / 16)
+
+
+def test_late_forwarding_can_follow_the_start_of_a_querier():
+    network = f"{tree('', CHAIN)}, routers: {{r1: {{on: br2, querier: {{version: 3}}}}}}"
+    timeline = "{at: 10s, stop_querier: r1}, {at: 20s, restart_switch: br2}, {at: 50s, start_querier: r1}"
+    prediction, _ = predicted(network, IPV4, timeline, "{deliver: feed, from: 250s, result: all}")
+    ((_, late),) = with_late_forwarding(prediction.outcome.plan)
+    times_s = {action.text: action.at_s for action in late.actions}
+    assert times_s["r1: querier on"] == 50
+    assert late.actions[-1].at_s == pytest.approx(50 + 30 / 16)
