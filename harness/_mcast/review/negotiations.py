@@ -24,6 +24,7 @@ def with_other_negotiations(predicted: Outcome) -> Iterator[tuple[str, Plan]]:
         yield "if a query crosses a bond as its links come up", _shifted(plan, ActionKind.SILENCE, _QUERY_S)
     if any(item.parameter("cause") == "bond-return" for item in predicted.assumptions):
         yield "if a report crosses a bond as its links come up", _shifted(plan, ActionKind.SILENCE, _REPORT_S)
+        yield "if a report crosses a bond as its links come up, but the query does not", _with_gaps(plan)
         yield "if LACP converges sooner", _shifted(plan, ActionKind.RESTORE, -NEGOTIATION_MARGIN_S)
         yield "if LACP converges later", _shifted(plan, ActionKind.RESTORE, NEGOTIATION_MARGIN_S)
 
@@ -38,4 +39,14 @@ def _shifted(plan: Plan, kind: ActionKind, shift_s: float) -> Plan:
     for index, action in enumerate(actions):
         if action.kind is kind and _is_negotiation(action):
             actions[index] = replace(action, at_s=action.at_s + shift_s)
+    return replace(plan, actions=tuple(sorted(actions, key=lambda action: action.at_s)))
+
+
+def _with_gaps(plan: Plan) -> Plan:
+    """Let each negotiating bond forward from just after the query until just after the reports."""
+    actions = list(plan.actions)
+    for action in filter(_is_negotiation, plan.actions):
+        assert action.block is not None
+        after_s = _QUERY_S if action.kind is ActionKind.RESTORE else _REPORT_S
+        actions.append(replace(action, at_s=action.block.since_s + after_s, ends=()))
     return replace(plan, actions=tuple(sorted(actions, key=lambda action: action.at_s)))

@@ -28,7 +28,7 @@ _NEIGHBOUR_EXPIRY_S = 55
 """The time after which Linux has revalidated every neighbour entry (arp(7))."""
 _GIVE_UP_S = 150
 """The time that the token needs for 2,500 rotations (fail_recv_const) under the light load."""
-_HEAD_START_S = 3
+HEAD_START_S = 3
 _MAX_INLINE_LENGTH = 70
 _LOAD = {"messages": "0.5/s", "size": 8000}
 """A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
@@ -187,7 +187,7 @@ class ClusterScenario:
         first_sender = self.onset.first_sender
         if first_sender:
             nodes = self._replica.application.daemon_hosts
-            return {node: duration(_HEAD_START_S) for node in nodes if node != first_sender}
+            return {node: duration(HEAD_START_S) for node in nodes if node != first_sender}
         return dict.fromkeys(self.onset.late, duration(self.fault_s + 1))
 
     def _fault_steps(self, states: LinuxStates) -> Iterator[Section]:

@@ -63,3 +63,18 @@ def test_no_seed_passes_because_a_leave_was_suppressed(tmp_path, fast_leave, exp
 )
 def test_no_seed_passes_because_a_returning_bond_drops_the_first_query(tmp_path, window, expected):
     assert results(tmp_path, RETURNING_BOND % window) == expected
+
+
+def test_no_seed_passes_because_a_returning_bond_drops_the_first_report(tmp_path):
+    """The kernel's bond loses the bridge's query, but forwards the MLDv2 report that follows it."""
+    text = """
+scenario: A report crosses a negotiating bond
+duration: 91s
+network:
+  switches: {br1: {querier: on}}
+  nodes: {src: {on: br1}, rx: {bond: {mode: 802.3ad, on: [br1, br1]}}}
+traffic: {feed: {group: "ff15::77", senders: src, receivers: [src, rx]}}
+timeline: [{at: 22s, power_off: br1}, {at: 60s, power_on: br1}]
+expect: [{deliver: feed, to: rx, from: 74s, result: none}]
+"""
+    assert results(tmp_path, text) == {"bond-return"}

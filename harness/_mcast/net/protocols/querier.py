@@ -32,7 +32,7 @@ from .query_validation import is_suspicious
 
 _STARTED = TableChangeCause(kind=CauseKind.QUERIER_STARTED)
 _STOPPED = TableChangeCause(kind=CauseKind.QUERIER_STOPPED)
-_CONFIGURED = TableChangeCause(kind=CauseKind.QUERIER_CONFIGURED)
+BY_CONFIGURATION = TableChangeCause(kind=CauseKind.QUERIER_CONFIGURED)
 
 
 class Querier:
@@ -149,7 +149,7 @@ class Querier:
         self._candidacy_at_s, self._candidacy_cause = other._candidacy_at_s, other._candidacy_cause
         self._next_general_s, self._startup_left = other._next_general_s, other._startup_left
         self._port_timers, self._port_startup_left = other._port_timers, other._port_startup_left
-        return [] if self.is_active else self._election.enter(self.config.address, _CONFIGURED)
+        return [] if self.is_active else self._election.enter(self.config.address, BY_CONFIGURATION)
 
     def receive(self, port: str, frame: bytes, now: float) -> list[Effect]:
         """Process a frame received by a standalone router. Malformed frames are dropped.
@@ -399,7 +399,7 @@ class Querier:
         self._startup_left = max(self._startup_left - 1, 0)
         self.general_queries += 1
         self._next_general_s = now + self._general_interval_s(self._startup_left)
-        renamed = self._election.enter(self.config.address, _CONFIGURED)
+        renamed = self._election.enter(self.config.address, BY_CONFIGURATION)
         ports = self._ports
         if self._port_startup_left:
             ports = tuple(port for port in ports if port not in self._port_timers)

@@ -30,7 +30,7 @@ from .header_checks import passes_header_checks
 from .intents import received_entry, sent_entry
 from .learning import MemberLearning
 from .membership import Entry
-from .querier import Querier
+from .querier import BY_CONFIGURATION, Querier
 from .queued_membership import GroupQueue
 from .router_ports import RouterPortTable
 from .snooping_config import RelayTo, SnoopingConfig, TopologyChange
@@ -40,7 +40,6 @@ _STARTED = TableChangeCause(kind=CauseKind.SWITCH_STARTED)
 _RESTARTED = TableChangeCause(kind=CauseKind.SWITCH_RESTARTED)
 _TOPOLOGY_FLUSH = TableChangeCause(kind=CauseKind.TOPOLOGY_FLUSH)
 _CONFIGURED = TableChangeCause(kind=CauseKind.CONFIGURED)
-_QUERIER_CONFIGURED = TableChangeCause(kind=CauseKind.QUERIER_CONFIGURED)
 _SOURCES_NOT_KEPT = TableChangeCause(kind=CauseKind.SOURCES_NOT_KEPT)
 _SWITCHED_ON = TableChangeCause(kind=CauseKind.SNOOPING_SWITCHED_ON)
 _SWITCHED_OFF = TableChangeCause(kind=CauseKind.SNOOPING_SWITCHED_OFF)
@@ -154,7 +153,7 @@ class SnoopingSwitch:
             effects += self._routers.forget_neighbours(_CONFIGURED)
         if not config.report_suppression:
             self._suppression.clear()
-        return effects + self._set_querier(now, _QUERIER_CONFIGURED) + self._update_mode(now)
+        return effects + self._set_querier(now, BY_CONFIGURATION) + self._update_mode(now)
 
     def port_down(self, port: str, now: float) -> list[Effect]:
         """Handle a link going down by discarding the state learned on the port.

@@ -14,7 +14,7 @@ ADDRESS_BODY = struct.Struct("=BBBBI")
 """struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""
 RTM_NEWLINK, RTM_DELLINK, RTM_GETLINK, RTM_SETLINK = 16, 17, 18, 19
 RTM_NEWNEIGH, RTM_GETNEIGH = 28, 30
-_ATTRIBUTE = struct.Struct("=HH")
+ATTRIBUTE = struct.Struct("=HH")
 _REQUEST_DUMP = 0x301
 _NLMSG_ERROR, _NLMSG_DONE = 2, 3
 _TYPE_MASK = 0x3FFF
@@ -43,7 +43,7 @@ def dump(request: int, body: bytes, reply: int, subject: str) -> list[bytes]:
 
 def parse_attributes(data: bytes) -> dict[int, bytes]:
     """Return the values of a sequence of attributes, keyed by type."""
-    return {kind & _TYPE_MASK: value for kind, value in _split(data, _ATTRIBUTE)}
+    return {kind & _TYPE_MASK: value for kind, value in _split(data, ATTRIBUTE)}
 
 
 def _split(data: bytes, header: struct.Struct) -> Iterator[tuple[int, bytes]]:

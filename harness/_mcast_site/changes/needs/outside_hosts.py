@@ -2,33 +2,32 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network, ip_interface
+from ipaddress import IPv4Network, IPv6Network, ip_interface
 
 from _mcast.net.wire.membership import Address
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.hosts import Host, PhysicalUplink, create_stand_in
-from _mcast_site.ingest.site_network.wiring import SiteWiring
+from _mcast_site.ingest.site_network.wiring import InterfaceAddress, SiteWiring
 from _mcast_site.model.ceph import CephConfig
 from _mcast_site.model.hosts import HostRoute
 from .start_state.unread_addresses import UnreadAddress, find_unread_addresses
 
 ROUTER = "gateway"
 """The name of the stand-in that has the nodes' gateway addresses, and all needed addresses behind them."""
-_InterfaceAddress = IPv4Interface | IPv6Interface
 
 
 class OutsideHosts:
     """The stand-ins that are not nodes. They accumulate over all versions of a site."""
 
     def __init__(self) -> None:
-        self.cards: dict[str, dict[str, _InterfaceAddress]] = {}
+        self.cards: dict[str, dict[str, InterfaceAddress]] = {}
         """The addresses of each stand-in, by the names of its cards."""
         self.remote: list[Address] = []
         """The addresses of the servers that are in no subnet of a host."""
         self.unread: dict[Address, UnreadAddress] = {}
         """The addresses that no stand-in gets, because a host may have them through an unread file."""
         self._owned: set[Address] = set()
-        self._peer_gateways: dict[_InterfaceAddress, Address] = {}
+        self._peer_gateways: dict[InterfaceAddress, Address] = {}
         """The gateway of each host address that forms a subnet by itself, as at many hosting providers.
 
         ``cards`` lists the host's address for the router's card, so that both are placed in the same VLAN.
@@ -45,7 +44,7 @@ class OutsideHosts:
         return owned | self.unread.keys()
 
     def add_servers(
-        self, servers: Iterable[tuple[str, Address]], host_addresses: list[_InterfaceAddress]
+        self, servers: Iterable[tuple[str, Address]], host_addresses: list[InterfaceAddress]
     ) -> None:
         """Place each server whose address no device has in a subnet of the hosts, or behind the router."""
         taken = self._taken_addresses(host_addresses)
@@ -104,7 +103,7 @@ class OutsideHosts:
             )
         return stand_ins
 
-    def _create_router(self, uplinks: Mapping[PhysicalUplink, list[tuple[int, _InterfaceAddress]]]) -> Host:
+    def _create_router(self, uplinks: Mapping[PhysicalUplink, list[tuple[int, InterfaceAddress]]]) -> Host:
         routes = []
         for uplink, tagged_addresses in uplinks.items():
             for index, (tag, address) in enumerate(tagged_addresses):
@@ -118,7 +117,7 @@ class OutsideHosts:
         tagged_addresses += [(tag, ip_interface(address)) for address in self.remote]
         return replace(create_stand_in(ROUTER, uplinks, routes), is_router=True)
 
-    def _taken_addresses(self, host_addresses: Iterable[_InterfaceAddress]) -> set[Address]:
+    def _taken_addresses(self, host_addresses: Iterable[InterfaceAddress]) -> set[Address]:
         taken: set[Address] = {address.ip for address in host_addresses}
         taken.update(self.remote, self.unread)
         for cards in self.cards.values():
@@ -126,16 +125,16 @@ class OutsideHosts:
         return taken
 
 
-def interface_addresses(hosts: Mapping[str, Host]) -> list[_InterfaceAddress]:
+def interface_addresses(hosts: Mapping[str, Host]) -> list[InterfaceAddress]:
     """Return the addresses of all hosts, with their prefix lengths."""
-    addresses: list[_InterfaceAddress] = []
+    addresses: list[InterfaceAddress] = []
     for host in hosts.values():
         addresses += [address.value for address in host.addresses]
     return addresses
 
 
 def subnet_containing(
-    address: Address, candidates: Iterable[_InterfaceAddress]
+    address: Address, candidates: Iterable[InterfaceAddress]
 ) -> IPv4Network | IPv6Network | None:
     """Return the subnet of the first candidate that contains ``address``, or None."""
     for candidate in candidates:

@@ -96,7 +96,7 @@ class _Setting:
     topic: AssumptionTopic | None = None
 
 
-_CONTROL = AssumptionTopic.MULTICAST_CONTROL
+CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _LEAVE_TIMERS = _Setting(r"last-?(?:member|listener)|leave-wait", "leave timing", Impact.ON_CHANGE)
 _RESTART = _Setting(r"restart", "querying after a restart", Impact.ON_CHANGE)
 UNMODELLED = {
@@ -113,16 +113,16 @@ UNMODELLED = {
     "fast_leave": _Setting(r"fast-leave(?!=no)|prompt-leave", "fast leave on a single port"),
     "forced_fast_leave_ports": _Setting(r"forced-?fastleave", "forced fast leave"),
     "forward_ports": _Setting(r"(?:igmp|mld|snooping) forward", "unconditional forwarding to a port"),
-    "blocked_ports": _Setting(r"blocked", "blocking multicast on a port", topic=_CONTROL),
+    "blocked_ports": _Setting(r"blocked", "blocking multicast on a port", topic=CONTROL),
     "fast_learn": _Setting(r"fastlearn", "fast learning", Impact.ON_CHANGE),
     "fast_convergence": _Setting(r"fast-convergence", "fast convergence", Impact.ON_CHANGE),
     "max_groups": _Setting(r"max-groups|group-limit", "the group limit"),
-    "proxy": _Setting(r"proxy(?!-arp)", "the IGMP proxy", topic=_CONTROL),
+    "proxy": _Setting(r"proxy(?!-arp)", "the IGMP proxy", topic=CONTROL),
     "report_flooding": _Setting(
         r"report-flooding|flood-report|igmp-plus", "report flooding", Impact.ON_CHANGE
     ),
     "exclude_router_ports": _Setting(
-        r"exclude-mrouter|igmp-plus", "blocking multicast on router ports", topic=_CONTROL
+        r"exclude-mrouter|igmp-plus", "blocking multicast on router ports", topic=CONTROL
     ),
     "tracking": _Setting(r"tracking", "explicit host tracking", Impact.ON_CHANGE),
     "robustness": _Setting(r"robust\S* (?!2$)", "the snooping robustness variable"),
@@ -139,7 +139,7 @@ UNMODELLED = {
     ),
     "router": _Setting(r"multicast-router=disabled", "disabling router port discovery"),
     "flood_unknown": _Setting(
-        r"unknown-multicast-flood=no", "blocking unknown multicast on a port", topic=_CONTROL
+        r"unknown-multicast-flood=no", "blocking unknown multicast on a port", topic=CONTROL
     ),
     "mtu": _Setting(r"^mtu=\d", "the MTU of the bridge interface", Impact.ON_CHANGE),
     "last_member_interval": _LEAVE_TIMERS,

@@ -20,12 +20,11 @@ from .base.parsed_output import OutputSection, ParsedOutput
 from .base.terminal_cleanup import displayed_lines
 from .base.text import Line
 from .cluster.logs.context import ContextRecorder, redact_other_programs
-from .cluster.logs.scanner import LogScanner
+from .cluster.logs.scanner import MAX_LINE_LENGTH, LogScanner
 from .read import FORMATS
 from .switching.switch_log import SWITCH_LOG, is_switch_message, parse_subject
 
 _CHUNK_BYTES = 1 << 20
-_MAX_LINE_LENGTH = 4000
 _MAX_DELEGATED = 200
 """The number of most recent lines that are kept for each of the other log parsers.
 
@@ -55,7 +54,7 @@ class _Quotes(Mapping[int, str]):
         self._lines = lines
 
     def __getitem__(self, number: int) -> str:
-        return redact_lines([redact_message(self._lines[number][:_MAX_LINE_LENGTH])])[0]
+        return redact_lines([redact_message(self._lines[number][:MAX_LINE_LENGTH])])[0]
 
     def __iter__(self) -> Iterator[int]:
         return iter(self._lines)
@@ -120,8 +119,8 @@ class _Delegator:
         self.count += 1
         for word, shape in self._present:
             is_candidate = word in text and (word != "IN=" or _CLUSTER_PACKET.search(text))
-            if is_candidate and shape.begins.search(text, 0, _MAX_LINE_LENGTH):
-                self._keep(shape, Line(number=number, text=text[:_MAX_LINE_LENGTH]))
+            if is_candidate and shape.begins.search(text, 0, MAX_LINE_LENGTH):
+                self._keep(shape, Line(number=number, text=text[:MAX_LINE_LENGTH]))
                 return
 
     def _keep(self, shape: OutputFormat, line: Line) -> None:
@@ -199,7 +198,7 @@ def _find_namings(rows: list[str], first: int) -> dict[tuple[str, str, str], Lin
     """Return the last line about each renamed adapter, by its bus address, new name and former name."""
     namings = {}
     for number, row in enumerate(rows, start=first):
-        if "renamed from" in row and (match := _RENAMED.search(row, 0, _MAX_LINE_LENGTH)):
+        if "renamed from" in row and (match := _RENAMED.search(row, 0, MAX_LINE_LENGTH)):
             namings[match["bus"] or "", match["name"], match["former"]] = Line(number=number, text=row)
     return namings
 
@@ -218,7 +217,7 @@ def _chunks(stream: IO[bytes]) -> Iterator[str]:
         # A crash leaves NUL bytes in a log file, directly before the first line of the next boot.
         text = (rest + decoder.decode(data)).replace("\r\n", "\n").replace("\0", "")
         complete, separator, rest = text.rpartition("\n")
-        rest = rest[:_MAX_LINE_LENGTH]
+        rest = rest[:MAX_LINE_LENGTH]
         if separator:
             yield complete
         data = stream.read(_CHUNK_BYTES)

@@ -37,8 +37,8 @@ __all__ = ["HOST_LACP", "Card", "Subnet", "tagged_addresses"]
 
 STAND_IN = "stand-in"
 """The name of the switch that connects the cards of a subnet in which no port is known."""
-_Interface = IPv4Interface | IPv6Interface
-_TaggedAddress = tuple[int, _Interface]
+InterfaceAddress = IPv4Interface | IPv6Interface
+_TaggedAddress = tuple[int, InterfaceAddress]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -188,7 +188,7 @@ class SiteWiring:
     def connect_stand_in(
         self,
         names: Sequence[str],
-        addresses: Mapping[str, _Interface],
+        addresses: Mapping[str, InterfaceAddress],
         labels: Mapping[Address, Sequence[str]],
     ) -> dict[PhysicalUplink, list[_TaggedAddress]]:
         """Connect a host without files, and return its uplinks with their VLAN tags and addresses.
@@ -266,7 +266,7 @@ class SiteWiring:
         hosts: Sequence[HostRequest],
         subnets: SubnetPlaces,
         tag: int,
-        address: _Interface,
+        address: InterfaceAddress,
         *,
         is_only_link: bool,
     ) -> None:
@@ -338,7 +338,7 @@ class SiteWiring:
         lost = self._earlier._sightings - self._sightings if self._earlier else set()
         return any(match_device_name(name, [host]) for name, _ in lost)
 
-    def _connect_assumed_stand_in(self, card: Card, address: _Interface) -> None:
+    def _connect_assumed_stand_in(self, card: Card, address: InterfaceAddress) -> None:
         """Connect a single card without a tag to the port that is assumed for it."""
         cable = self.cables.get(card)
         if cable is None:
@@ -349,7 +349,7 @@ class SiteWiring:
         self._stand_ins[card] = PhysicalUplink(name=card.name, cards=(card.name,)), 0
 
     def _stand_in_uplink(
-        self, card: Card, address: _Interface, ports: CardPorts, existing: Iterable[PhysicalUplink]
+        self, card: Card, address: InterfaceAddress, ports: CardPorts, existing: Iterable[PhysicalUplink]
     ) -> tuple[PhysicalUplink, int]:
         """Return the uplink and the tag that suit the selected ports, or a trunk that the host has."""
         _, vlan = self._places.get(address.network, ("", None))

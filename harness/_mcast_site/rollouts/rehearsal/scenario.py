@@ -19,7 +19,7 @@ from _mcast_site.changes.needs.state import SiteState, link_addresses, parse_add
 from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
 from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall, removal_commands
 from _mcast_site.model.algorithms import group_by
-from _mcast_site.replica.cluster_scenario import HEAVY_LOAD
+from _mcast_site.replica.cluster_scenario import HEAD_START_S, HEAVY_LOAD
 from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key
 from _mcast_site.replica.lab_corosync import with_image
 from _mcast_site.replica.linux_states import format_commands
@@ -39,7 +39,6 @@ from .token_limits import FEWER_ROTATIONS, PACED_TOKEN, idle_rotation_section, m
 CLUSTER = "cluster"
 
 _SHUTDOWN_S = 2.0
-_HEAD_START_S = 3
 _JOIN_S = 5
 """The time within which corosync joins its group."""
 _HOST_SYSCTLS = (
@@ -210,7 +209,7 @@ class RehearsalScenario:
             section["starts"] = OneLine(start_times)
         elif first_senders := early_nodes(self.assessments[0]):
             later = [node for node in start.running if node not in first_senders]
-            section["starts"] = OneLine(dict.fromkeys(later, duration(_HEAD_START_S)))
+            section["starts"] = OneLine(dict.fromkeys(later, duration(HEAD_START_S)))
         quorum_server = _quorum_server(self._states)
         if quorum_server:
             section["quorum_device"] = quorum_server

@@ -7,7 +7,6 @@ module performs no I/O.
 """
 
 import socket
-import struct
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
@@ -25,7 +24,7 @@ from _mcast.net.sockets.rtnetlink import LINK_BODY, RTM_DELLINK, RTM_NEWLINK, RT
 from _mcast.net.wire.membership import Address
 from _mcast.plan.topology.static_routes import StaticRoute
 from .interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
-from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST, encode_request
+from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST, U32, encode_request
 
 RTM_NEWADDR = 20
 RTM_DELADDR = 21
@@ -53,7 +52,6 @@ _LAST_RESORT_METRIC = 254 << 24
 _RTNH_F_ONLINK = 4
 _RT_SCOPE_UNIVERSE, _RT_SCOPE_LINK = 0, 253
 """The route scopes from linux/rtnetlink.h. A directly connected address has link scope."""
-_U32 = struct.Struct("=I")
 
 
 BRIDGE_OPTIONS: Final[Mapping[str, str]] = {
@@ -176,7 +174,7 @@ def _sentinel(number: int, length: int) -> bytes:
 
 
 def _number_of(sentinel: bytes) -> int:
-    return int(_U32.unpack(sentinel)[0])
+    return int(U32.unpack(sentinel)[0])
 
 
 def encode(message: nlmsg, kind: int, flags: int) -> bytes:
@@ -387,7 +385,7 @@ def new_veth(port: VethEnd, master: int, peer: VethEnd, peer_namespace: int, *, 
 
     The peer is initially down, because the kernel refuses to bring it up before both ends exist (ENOTCONN).
     """
-    pack = _U32.pack
+    pack = U32.pack
     return _VETH.stamp(
         index=pack(port.index),
         flags=pack(_IFF_UP if up else 0),
@@ -513,9 +511,9 @@ def host_settings(index: int, settings: HostSettings) -> bytearray:
     addresses.
     """
     return _settings_template(index, ipv6=settings.ipv6).stamp(
-        version=_U32.pack(settings.force_igmp_version),
-        v2=_U32.pack(settings.igmpv2_report_interval_ms),
-        v3=_U32.pack(settings.igmpv3_report_interval_ms),
+        version=U32.pack(settings.force_igmp_version),
+        v2=U32.pack(settings.igmpv2_report_interval_ms),
+        v3=U32.pack(settings.igmpv3_report_interval_ms),
     )
 
 

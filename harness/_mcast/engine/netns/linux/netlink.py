@@ -41,7 +41,7 @@ The acknowledgements of a batch, about 1 KiB each, must fit in the default recei
 MAX_BATCH_BYTES = 64 * 1024
 NOTIFICATION_BUFFER = 8 << 20
 
-_U32 = struct.Struct("=I")
+U32 = struct.Struct("=I")
 _NLMSG_ERROR = 2
 _NLMSG_DONE = 3
 _SOL_NETLINK = 270
@@ -292,8 +292,8 @@ class NetlinkSocket:
         data = bytearray().join(messages)
         start, sequence = 0, first
         while start < len(data):
-            _U32.pack_into(data, start + 8, sequence)
-            start += (_U32.unpack_from(data, start)[0] + 3) & ~3
+            U32.pack_into(data, start + 8, sequence)
+            start += (U32.unpack_from(data, start)[0] + 3) & ~3
             sequence += 1
         self._sequence = sequence - 1
         self._socket.send(data)

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 
-from _mcast.net.sockets.rtnetlink import HEADER
+from _mcast.net.sockets.rtnetlink import ATTRIBUTE, HEADER
 from .netlink import NLM_F_APPEND, NLM_F_CREATE, NLM_F_DUMP, NLM_F_EXCL, encode_request
 
 NFPROTO_INET = 1
@@ -27,7 +27,6 @@ _SUBSYSTEM = 10
 """The nfnetlink subsystem number of nftables (NFNL_SUBSYS_NFTABLES in linux/netfilter/nfnetlink.h)."""
 _NFGENMSG = struct.Struct("=B3x")
 """The address family, which follows the netlink header."""
-_ATTRIBUTE = struct.Struct("=HH")
 _LIST_ELEM = 1
 _TABLE_OWNER = 2
 _VERDICT = 2
@@ -142,7 +141,7 @@ def attribute(number: int, value: int | str | bytes) -> bytes:
         value = struct.pack(">I", value & 0xFFFFFFFF)
     elif isinstance(value, str):
         value = value.encode() + b"\0"
-    return _ATTRIBUTE.pack(_ATTRIBUTE.size + len(value), number) + value + bytes(-len(value) % 4)
+    return ATTRIBUTE.pack(ATTRIBUTE.size + len(value), number) + value + bytes(-len(value) % 4)
 
 
 def attributes(*values: Value) -> bytes:

@@ -22,9 +22,8 @@ from .program import (
     SocketSpec,
 )
 from .ssmping_config import McFirstConfig
-from .ssmping_statistics import milliseconds
+from .ssmping_statistics import SECOND_US, milliseconds
 
-_SECOND_US = 1_000_000
 _HEADER_BYTES = {4: 28, 6: 48}
 """The minimum size of the IP and UDP headers, by IP version."""
 
@@ -73,7 +72,7 @@ class McFirst:
             return []
         config, size = self._config, len(datagram.payload)
         sender = datagram.sender.address
-        self._last_us = round((now - self._start_s) * _SECOND_US)
+        self._last_us = round((now - self._start_s) * SECOND_US)
         if not self._received:
             self._first_us, self._first_bytes = self._last_us, size
         self._received += 1

@@ -32,11 +32,10 @@ from .program import (
     Transmit,
 )
 from .ssmping_config import DEFAULT_HOPS, SsmpingConfig
-from .ssmping_statistics import AnswerStatistics, milliseconds
+from .ssmping_statistics import SECOND_US, AnswerStatistics, milliseconds
 
 _MAX_ANSWER_BYTES = 1024
 """The maximum length of an ssmping answer, in bytes. Longer answers are truncated."""
-_SECOND_US = 1_000_000
 _WINDOWS_HOPS = 128
 _ICMP_ERRORS = frozenset(
     getattr(errno, name)
@@ -241,7 +240,7 @@ class SsmpingClient:
 
 
 def _microseconds(time_s: float) -> int:
-    return round(time_s * _SECOND_US)
+    return round(time_s * SECOND_US)
 
 
 def _distance(hops: int | None) -> int | None:

@@ -18,7 +18,7 @@ _DUPLICATE_WINDOW = 100
 
 A sequence number is remembered until another number with the same remainder modulo this size arrives.
 """
-_SECOND_US = 1_000_000
+SECOND_US = 1_000_000
 
 
 def milliseconds(time_us: int) -> str:
@@ -102,8 +102,8 @@ class AnswerStatistics:
             received=self.received,
             duplicates=self.duplicates,
             first=self.first,
-            least_s=self._min_us / _SECOND_US if some else None,
-            mean_s=self._mean_us / _SECOND_US if some else None,
-            most_s=self._max_us / _SECOND_US if some else None,
-            deviation_s=self._deviation_us / _SECOND_US if some else None,
+            least_s=self._min_us / SECOND_US if some else None,
+            mean_s=self._mean_us / SECOND_US if some else None,
+            most_s=self._max_us / SECOND_US if some else None,
+            deviation_s=self._deviation_us / SECOND_US if some else None,
         )

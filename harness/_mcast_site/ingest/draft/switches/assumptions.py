@@ -9,7 +9,7 @@ from _mcast_site.ingest.configs.base.line_coverage import Clause, LineCoverage, 
 from _mcast_site.ingest.configs.base.line_scope import line_scope
 from _mcast_site.ingest.configs.base.ports import parse_port_list
 from _mcast_site.ingest.configs.read import Configuration
-from _mcast_site.ingest.configs.unmodelled import PER_PORT
+from _mcast_site.ingest.configs.unmodelled import CONTROL, PER_PORT
 from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.model.descriptions import SPARE
 from _mcast_site.model.devices import Port, State, vlan_subject
@@ -23,7 +23,6 @@ from ..redaction import redacted_lines
 from .entries import borrows_address, has_address
 from .settings import svi_of, vlan_settings
 
-_CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _SHUTDOWN = r"^shutdown|(?:^| )disabled?(?:$|=yes)"
 _IGMP_COMMAND = re.compile(r"(?:no |undo )?(?:ip |set |protocols )?(?:igmp(?:-snooping)?|pim)(?: |$)")
 """Matches the leading keywords of an IGMP or PIM command, but not a name such as that of an access list.
@@ -124,7 +123,7 @@ def _tagged_queries(site: DraftProgress) -> Iterator[Assumption]:
                 )
                 yield site.assume(
                     AssumptionCode.MULTICAST_SETTING, reason, switch, port.name, "native|pvid"
-                ).with_topic(_CONTROL)
+                ).with_topic(CONTROL)
 
 
 def _peers(site: DraftProgress, switch: str) -> dict[str, str]:
@@ -210,11 +209,11 @@ def _multicast(site: DraftSwitches, switch: str) -> Iterator[Assumption]:
             )
             yield site.assume(
                 AssumptionCode.MULTICAST_SETTING, reason, switch, subject, _SHUTDOWN
-            ).with_topic(_CONTROL)
+            ).with_topic(CONTROL)
         elif not (is_down or has_address(device) or device.bridges):
             reason = f"the querier of {switch} is assumed to work although it has no IP address in the file"
             guess = site.assume(AssumptionCode.QUERIER, reason, switch, "", "querier|multicast active")
-            yield guess.with_topic(_CONTROL)
+            yield guess.with_topic(CONTROL)
     yield from _static_entries(site, switch)
 
 

@@ -21,7 +21,7 @@ TOKEN_DELAYED = Message(EventKind.TOKEN_DELAYED, EventKind.TOKEN_DELAYED.value, 
 _MAX_LENGTH = 600
 """The number of characters of a message that the rules examine."""
 _MAX_CACHED = 20000
-_DIGITS = b"0123456789abcdef"
+HEX_DIGITS = b"0123456789abcdef"
 _UPTIME = re.compile(r"\[ *\d+\.\d+\] +")
 _LEVEL = re.compile(
     r"(?:\S+: +)?(trace|debug|info|notice|warning|error|crit|alert|emerg) *: +(?:[a-z]\w*:\s+|\w+:\t\s*)?"
@@ -69,7 +69,7 @@ class Classifier:
         return (message or ROUTINE)._replace(steps=steps) if steps else message
 
     def _apply_rules(self, program: str, rules: tuple[MessageRule, ...], text: str) -> Message | None:
-        shape = (program, text.encode(errors="replace").translate(None, _DIGITS))
+        shape = (program, text.encode(errors="replace").translate(None, HEX_DIGITS))
         # Digits affect the choice of rule only in messages with a loopback address or a status.
         known = None if "127." in text or "::1" in text or "status" in text else self._by_shape.get(shape)
         if known is not None and (match := known.pattern.match(text)):

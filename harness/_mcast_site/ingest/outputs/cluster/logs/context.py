@@ -16,13 +16,12 @@ from _mcast_site.facts.log_context import LogContext, MessageTemplate, Occurrenc
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.observation import Place
 from .activity_messages import ACTIVITY_RULES
-from .classifier import COROSYNC, Classifier, find_activity
+from .classifier import COROSYNC, HEX_DIGITS, Classifier, find_activity
 from .headers import Header, LogClock, resolve_host, split_any_line
 from .host_messages import PROGRAMS
 from .rules import Handling, Message
 from .severity import rate_message
 
-_DIGITS = b"0123456789abcdef"
 _FREQUENT = 100
 """The number of similar lines after which further such lines are skipped without being parsed."""
 _MAX_SHAPES = 20000
@@ -99,7 +98,7 @@ class ContextRecorder:
         once, so that each such line costs only one lookup.
         """
         self._line_count += len(rows)
-        shapes = "\n".join(rows).encode(errors="replace").translate(None, _DIGITS).split(b"\n")
+        shapes = "\n".join(rows).encode(errors="replace").translate(None, HEX_DIGITS).split(b"\n")
         skipped = self._skipped
         if skipped.issuperset(shapes):
             return
@@ -131,7 +130,7 @@ class ContextRecorder:
         key = (name, program, _VARIABLE.sub("#", message[:_TEMPLATE_LENGTH]))
         template = self._templates.get(key) or self._add_template(key, header, text, activity)
         if self._is_whole and program and self._variety[name, program] > _MAX_PER_PROGRAM:
-            self._varied.add(text.encode(errors="replace").translate(None, _DIGITS).partition(b": ")[0])
+            self._varied.add(text.encode(errors="replace").translate(None, HEX_DIGITS).partition(b": ")[0])
         if template.severity is not None:
             template.add((number, text, time_s))
         if activity is not None:

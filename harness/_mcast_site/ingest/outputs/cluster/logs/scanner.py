@@ -36,7 +36,7 @@ _MAX_UNEXPLAINED = 100
 _MAX_SIMILAR = 3
 _CEASED_S = 120.0
 """The time before the collection without unexplained messages, after which those count as past."""
-_MAX_LINE_LENGTH = 4000
+MAX_LINE_LENGTH = 4000
 _NO_DIGITS = str.maketrans("", "", "0123456789")
 _REPEATED = re.compile(r"message repeated (\d{1,9}) times: \[ *(.*?) ?\]?\s*$")
 _LAST_REPEATED = re.compile(r"last message repeated (\d{1,9}) time")
@@ -125,7 +125,7 @@ class LogScanner:
                 else:
                     unrelated(number, text)
             elif text:
-                header = self._take_uncommon(number, text[:_MAX_LINE_LENGTH], header)
+                header = self._take_uncommon(number, text[:MAX_LINE_LENGTH], header)
         self._previous = header
         self.recognised += recognised
 
@@ -248,7 +248,7 @@ class LogScanner:
 
     def _expand(self, program: str, body: str, previous: Header | None) -> tuple[str, str, int]:
         """Expand a syslog "message repeated" line into the original program, message and count."""
-        if match := _REPEATED.match(body[:_MAX_LINE_LENGTH]):
+        if match := _REPEATED.match(body[:MAX_LINE_LENGTH]):
             return program, match[2], int(match[1])
         if match := _LAST_REPEATED.match(body):
             if previous is not None and not _LAST_REPEATED.match(previous[6]):
@@ -267,7 +267,7 @@ class LogScanner:
         known = self._known[program]
         if len(known) >= _MAX_CACHED:
             known.clear()
-        if len(body) < _MAX_LINE_LENGTH // 10:
+        if len(body) < MAX_LINE_LENGTH // 10:
             known[body] = (message, trait)
         return message, trait
 
