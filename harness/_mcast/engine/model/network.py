@@ -339,10 +339,10 @@ class Network:
 
     def change_over(self, bond: str, ports: Iterable[str]) -> None:
         """Fail over a bond, so that only the member links on the given ports are active."""
-        gains_carrier = self._standing_by.carry(bond, ports)
         self.flows.paths.clear()
-        for near in self.switches[bond].ends.values() if gains_carrier else ():
-            self._report_carrier(near)
+        if self._standing_by.carry(bond, ports):
+            for near in self.switches[bond].ends.values():
+                self._report_carrier(near)
 
     def report_again(self, host: str) -> None:
         """Make a host send membership reports for all its groups immediately."""
