@@ -58,7 +58,12 @@ def assess(
 
 
 def assess_so_far(
-    outcome: Outcome, records: Sequence[Record], variations: Variations | None, sent_from_s: float
+    outcome: Outcome,
+    records: Sequence[Record],
+    variations: Variations | None,
+    sent_from_s: float,
+    *,
+    has_program: bool,
 ) -> Outcome:
     """Like ``assess``, but for one met expectation of a test that continues. Raises KeyboardInterrupt.
 
@@ -66,11 +71,11 @@ def assess_so_far(
     ``sent_from_s`` is the time at which the test has started the stream.
     """
     history = History(records, outcome.plan)
-    prediction = None if variations is None else reproduce(outcome, records)
+    prediction = None if variations is None or has_program else reproduce(outcome, records)
     doubts = (
         *outcome.plan.doubtful_warnings,
         *find_untested_recoveries(history, sent_from_s),
         *find_excess_losses(outcome, history, prediction),
     )
     outcome = replace(outcome, review=Review(doubts=doubts))
-    return outcome if variations is None else with_failing_run(outcome, history, prediction, variations)
+    return with_failing_run(outcome, history, prediction, variations)

@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from itertools import islice
 
+from _mcast.analysis.observations.history import History
+from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.plan.lacp_phases import PHASES
@@ -16,6 +18,7 @@ from _mcast.plan.types.model import Plan
 from _mcast.scenario.loader import LoadedVariant
 from _mcast.scenario.sections.bonds import BondCase
 from .bond_cases import lacp_cases, lacp_counterexample, may_time_out, plan_cases
+from .other_seeds import find_untried_races
 from .variations import LAB_EXPECTATIONS, Variations
 
 _MAX_REPLAYS = 8
@@ -79,6 +82,8 @@ def _with_labs[Case: BondCase | int](outcome: Outcome, labs: Mapping[Case, Plan]
             return replace(outcome, status=None, error=varied.error)
         unmet = (verdict for verdict in varied.verdicts if verdict.status is not Status.PASSED)
         found = [lacp_counterexample(plan, case, verdict) for verdict in unmet]
+        if not found and varied.has_silent_lacp and varied.folder is not None:
+            found += find_untried_races(varied, History(read(varied.folder), plan), None)
         outcome = replace(outcome, review=replace(outcome.review, doubts=(*outcome.review.doubts, *found)))
         if outcome.counterexamples:
             break

@@ -17,9 +17,10 @@ lazy from _mcast.plan.vxlan_assumptions import LINUX_PORT
 from .bond_cases import find_failing_bond_timers, find_failing_peers
 from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
-from .other_seeds import find_failing_seeds
+from .other_seeds import find_failing_seeds, find_untried_races
 from .stp_ports import find_omitted_stp_effects
 from .variations import Variations, without_command
+lazy from .repetitions import with_repetitions
 
 
 def reproduce(outcome: Outcome, records: Sequence[Record]) -> Prediction | None:
@@ -34,17 +35,17 @@ def reproduce(outcome: Outcome, records: Sequence[Record]) -> Prediction | None:
 
 
 def with_failing_run(
-    outcome: Outcome, history: History, prediction: Prediction | None, variations: Variations
+    outcome: Outcome, history: History, prediction: Prediction | None, variations: Variations | None
 ) -> Outcome:
     """Add the first counterexample that another default or seed provides. Raises KeyboardInterrupt.
 
-    Nothing is tried if the pass is already withheld.
+    Nothing is tried if the pass is already withheld. Without ``variations``, only the records are examined.
     """
     if outcome.counterexamples or outcome.review.refutes_fix:
         return outcome
     found: dict[object, Assumption] = {}
     for finding in _find_failing_runs(outcome, history, prediction, variations):
-        shown = finding if variations.planner is None else without_command(finding)
+        shown = finding if variations and variations.planner is None else without_command(finding)
         found.setdefault((finding.code, subjects_of(finding)), shown)
         if unaccepted((finding,), outcome.plan.accepted):
             break
@@ -52,11 +53,23 @@ def with_failing_run(
 
 
 def _find_failing_runs(
-    outcome: Outcome, observed: History, prediction: Prediction | None, variations: Variations
+    outcome: Outcome, observed: History, prediction: Prediction | None, variations: Variations | None
 ) -> Iterator[Assumption]:
+    if variations is None:
+        yield from find_untried_races(outcome, observed, None)
+        return
     if prediction is None or not is_predictable(outcome):  # the model cannot reproduce the lab
         yield from find_omitted_stp_effects(outcome.plan, observed)
-        yield from find_failing_bond_timers(variations.for_model())
+        variations = variations.for_model()
+        yield from find_failing_bond_timers(variations)
+        simpler = predict_or_interrupt(variations.plan)
+        passed = simpler.outcome if simpler.outcome.status is Status.PASSED else None
+        if passed is not None:  # the software is not needed for the pass
+            yield from map(without_command, find_failing_seeds(passed, History(simpler.records, passed.plan)))
+        elif not observed.programs.executions:  # the model may only have had an unlucky seed
+            repeated = with_repetitions(outcome).assumptions
+            yield from (as_counterexample(item) for item in repeated if item not in outcome.assumptions)
+        yield from find_untried_races(outcome, observed, passed)
         return
     history = History(prediction.records, outcome.plan)
     yield from find_failing_defaults(outcome, history, variations)
@@ -65,6 +78,8 @@ def _find_failing_runs(
     yield from find_failing_peers(variations)
     yield from find_failing_seeds(prediction.outcome, history)
     yield from find_failing_kernels(outcome.plan)
+    if observed.programs.executions:  # the commands of a test can have changed the network
+        yield from find_untried_races(outcome, observed, prediction.outcome)
 
 
 def _find_failing_ports(outcome: Outcome, variations: Variations) -> Iterator[Assumption]:

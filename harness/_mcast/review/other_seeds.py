@@ -8,6 +8,7 @@ from itertools import pairwise, product
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp
+from _mcast.analysis.verdicts.assumptions import Selector
 from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.analysis.verdicts.races.report_times import delayed_updates
 from _mcast.assumptions import Assumption, AssumptionCode
@@ -24,6 +25,7 @@ from .continuation import queriers_of
 from .late_timers import with_late_forwarding, with_late_timers
 from .negotiations import with_other_negotiations
 from .table_limits import with_other_table_sizes
+from .variations import LAB_EXPECTATIONS
 
 MAX_SEEDS = 24
 _MIN_SEEDS = 3
@@ -31,6 +33,8 @@ _MAX_EVENTS = 20_000
 """The simulated events after which no further seed is tried. Unlike CPU time, they do not vary."""
 _RANDOM_REGIMES = frozenset({"lossy-link", "short-outage"})
 """The subjects of ``built-in-program`` in which chance decides whether a cluster loses its token."""
+_DECIDED_BY_KERNEL = frozenset({"bridge-timer", "older-report"})
+"""The causes that describe a doubt about the model's Linux bridge, which a lab does not use."""
 _WIDEN = "widen its bound or its time window"
 _SEND_JITTER_S = 0.001
 """The time by which a program on an idle host can be late."""
@@ -52,6 +56,23 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
     yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", "give them equal settings")
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
     yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
+
+
+def find_untried_races(lab: Outcome, history: History, predicted: Outcome | None) -> Iterator[Assumption]:
+    """Yield a counterexample for each race in a lab that the model's passing run lacks, if it has one.
+
+    The seeds of the model cannot decide such a race. Programs are omitted, because their joins are unplanned.
+    """
+    selector = Selector(history)
+    tried = {item.expectation: item.assumptions for item in predicted.verdicts} if predicted else {}
+    for verdict in lab.verdicts:
+        expectation = verdict.expectation
+        if isinstance(expectation, LAB_EXPECTATIONS) or lab.plan.tool_of(expectation):
+            continue
+        for race in selector.random_outcomes(expectation):
+            cause = race.parameter("cause")
+            if cause not in _DECIDED_BY_KERNEL and race not in tried.get(expectation, ()):
+                yield as_counterexample(random_outcome(lab.plan, verdict, race.reason, cause))
 
 
 def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:

@@ -106,18 +106,20 @@ class Selector:
             yield from fragment_assumptions(self._history, flows, end_time_s(expectation))
             yield from bridge_memory_assumptions(self._history, expectation, flows)
 
+    def random_outcomes(self, expectation: Expectation, *, in_tables: bool = True) -> Iterator[Assumption]:
+        """Yield the random values that could reverse a pass, optionally without those of snooping."""
+        evaluated = _evaluated(self._history, expectation)
+        domains = [self._domain(evaluated, dialect.value) for dialect in Dialect if in_tables]
+        return self._random.assumptions(expectation, self._plan.tool_of(expectation), evaluated, domains)
+
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
         """Yield an assumption for each random value or race that could reverse a verdict."""
         tool = self._plan.tool_of(verdict.expectation)
         # A failure that only some random values cause is still a fault of the network.
         is_sample = self._history.is_predicted or not self._history.is_from_earlier_release
         if is_sample and verdict.status is Status.PASSED:
-            evaluated = _evaluated(self._history, verdict.expectation)
-            # In a lab, the seed decides the loss, and the kernel decides the times of the hosts' reports.
-            domains = [
-                self._domain(evaluated, dialect.value) for dialect in Dialect if self._history.is_predicted
-            ]
-            yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
+            # The review of a lab examines the races in the snooping tables.
+            yield from self.random_outcomes(verdict.expectation, in_tables=self._history.is_predicted)
         if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
             if tool.number not in self._races:
                 self._races[tool.number] = ClusterRaces(self._history, tool)

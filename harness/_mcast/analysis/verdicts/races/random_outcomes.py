@@ -53,6 +53,8 @@ _LINK_CHANGES = (
     ActionKind.RESTART_NODE,
     ActionKind.TOPOLOGY_CHANGE,
 )
+_LEAVE_S = 3.0
+"""The time within which a Linux bridge removes a member that has left, with its default timers."""
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
 _DEFAULT_RESPONSE_S = 10.0
@@ -137,7 +139,7 @@ class RandomOutcomes:
                 causes.append("last-reporter")
             causes += self._response_races(expectation, evaluated, domain)
         for cause in dict.fromkeys(causes):
-            reason = f"{_REASONS[cause]}; another seed or a lab can give another result"
+            reason = f"{_REASONS[cause]}; another run can give another result"
             found = AssumptionCode.RANDOM_OUTCOME.assumption(
                 file=str(self._plan.file), reason=reason, cause=cause
             )
@@ -348,9 +350,8 @@ class RandomOutcomes:
             is_router = update.switch in domain.following_routers
             if not is_router and not _is_relevant(update.switch, evaluated, domain):
                 continue
-            if any(
-                response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated, update)
-            ):
+            deadlines_s = _deadlines_s(expectation, evaluated, update)
+            if any(response.earliest_s < at_s < latest_s + response.retry_s for at_s in deadlines_s):
                 yield "postponed-report" if postponement_s > delay_s else "response-time"
             if is_router:
                 continue
@@ -393,9 +394,12 @@ class RandomOutcomes:
     def _lacks_member(self, learned: TableUpdate, at_s: float) -> bool:
         """Return whether a switch has still not relearned a port that it lost without a leave."""
         is_missing: dict[str, bool] = {}
+        leaves_s = [action.at_s for action in self._plan.actions if action.kind is ActionKind.LEAVE]
         for event in self._history.switches.until(learned.switch, at_s):
             if isinstance(event, TableUpdate) and event.group == learned.group:
                 has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
+                if event.cause.kind is CauseKind.READ_FROM_LINUX_BRIDGE:
+                    has_left = any(0 <= event.at_s - leave_s < _LEAVE_S for leave_s in leaves_s)
                 is_missing[event.port] = not (event.present or has_left)
         return any(is_missing.values()) and not all(is_missing.values())
 

@@ -9,6 +9,8 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
+from _mcast.net.protocols.host import REPORT_DELAY_S
+from _mcast.plan.types.model import ActionKind
 
 _REPETITION_S = {
     (Dialect.IGMP, "report v1"): 10.0,
@@ -36,6 +38,8 @@ class DelayedUpdate:
     latest_s: float | None = None
     restarts_s: tuple[float, ...] = ()
     """The times of the later general queries, if each of them restarts the delay of a pending report."""
+    retry_s: float = 0.0
+    """The time until the next query, if the entry was removed after the query, so an early report is lost."""
 
     def postponement_s(self, response_s: float) -> float:
         """Return the time by which queries within the max response time can plausibly delay the change."""
@@ -57,21 +61,22 @@ def longest_postponement_s(history: History, switch: str, response_s: float) -> 
     events = [event for event in history.switches.until(switch, math.inf) if isinstance(event, Igmp)]
     if not any((event.protocol, event.what) == ("mld", "report v2") for event in events):
         return 0.0
-    queries_s = [event.at_s for event in events if _is_general_query(event, Dialect.MLD)]
+    queries_s = _general_queries_s(history, switch, Dialect.MLD)
     delays_s = (_postponement_s(at_s, queries_s[index:], response_s) for index, at_s in enumerate(queries_s))
     return max(delays_s, default=0.0)
 
 
 def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
     """Yield the member entries that appear after a query, or that expire after a delayed report."""
-    steps_s = {action.at_s for action in history.plan.actions}
+    steps_s = sorted({0.0, *(action.at_s for action in history.plan.actions)})
+    lag_s = 0.0 if history.is_predicted else history.guard_s + 2 * REPORT_DELAY_S * history.plan.speed
     intervals_s = _membership_intervals_s(history, device, dialect)
-    events = history.switches.until(device, math.inf)
-    queries_s = tuple(event.at_s for event in events if _is_general_query(event, dialect))
+    queries_s = _general_queries_s(history, device, dialect)
     is_mldv2 = False
     reports: dict[tuple[str, str], Igmp] = {}
     joins: dict[tuple[str, str], Igmp] = {}
-    for event in events:
+    removed_s: dict[tuple[str, str], float] = {}
+    for event in history.switches.until(device, math.inf):
         if not isinstance(event, Igmp | TableUpdate) or event.protocol != dialect.value:
             continue
         entry = (event.port, event.group)
@@ -80,34 +85,54 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
                 reports[entry] = event
                 is_mldv2 = (dialect, event.what) == (Dialect.MLD, "report v2")
             continue
-        is_scheduled = event.at_s <= 0 or event.at_s in steps_s
-        if event.cause.kind is CauseKind.MEMBER_AGED:
-            join = joins.pop(entry, None)
-            for interval_s in intervals_s:
-                yield from _after_query(event, queries_s, interval_s)
-                if join is not None:
-                    earliest_s = join.at_s + interval_s
-                    latest_s = earliest_s + _REPETITION_S[dialect, join.what]
-                    yield DelayedUpdate(update=event, earliest_s=earliest_s, latest_s=latest_s)
-        elif event.cause.kind is CauseKind.REPORT and not is_scheduled:
-            yield from _after_query(event, queries_s, 0.0, restarts=is_mldv2)
-        elif event.cause.kind is CauseKind.REPORT and entry in reports:
+        is_scheduled = event.at_s <= 0 or event.at_s <= steps_s[bisect_right(steps_s, event.at_s) - 1] + lag_s
+        kind = _cause_of(event, reports.get(entry), min(intervals_s, default=0.0) - lag_s)
+        if not event.present:
+            removed_s[entry] = event.at_s
+        if kind is CauseKind.MEMBER_AGED:
+            yield from _expiries(event, joins.pop(entry, None), queries_s, intervals_s)
+        elif kind is CauseKind.REPORT and is_scheduled and entry in reports:
             joins[entry] = reports[entry]
+        elif kind is CauseKind.REPORT and not is_scheduled and (count := bisect_right(queries_s, event.at_s)):
+            query_s, later_s = queries_s[count - 1], queries_s[count:]
+            was_removed = removed_s.get(entry, -math.inf) > query_s
+            retry_s = min(later_s, default=math.inf) - query_s if was_removed else 0.0
+            restarts_s = later_s if is_mldv2 else ()
+            yield DelayedUpdate(update=event, earliest_s=query_s, restarts_s=restarts_s, retry_s=retry_s)
 
 
-def _is_general_query(event: object, dialect: Dialect) -> bool:
-    if not isinstance(event, Igmp):
-        return False
-    return event.protocol == dialect.value and event.what == "query" and not event.group
+def _cause_of(update: TableUpdate, report: Igmp | None, interval_s: float) -> CauseKind:
+    """Return the cause of a change. For a Linux bridge in a lab, infer it from the entry's last report."""
+    if update.cause.kind is not CauseKind.READ_FROM_LINUX_BRIDGE or report is None:
+        return update.cause.kind
+    if update.present:
+        return CauseKind.REPORT
+    return CauseKind.MEMBER_AGED if update.at_s >= report.at_s + interval_s else update.cause.kind
 
 
-def _after_query(
-    update: TableUpdate, queries_s: tuple[float, ...], age_s: float, *, restarts: bool = False
+def _general_queries_s(history: History, device: str, dialect: Dialect) -> tuple[float, ...]:
+    """Return the times of the general queries. A lab does not record a bridge's query on a returning link."""
+    plan, general_query = history.plan, (dialect.value, "query", "")
+    messages = (event for event in history.switches.until(device, math.inf) if isinstance(event, Igmp))
+    times_s = [item.at_s for item in messages if (item.protocol, item.what, item.group) == general_query]
+    config = next((item.behaviour.get(dialect) for item in plan.switches if item.name == device), None)
+    if config is not None and config.is_linux_bridge and config.querier and not history.is_predicted:
+        returns = (action for action in plan.actions if action.kind is ActionKind.LINK_UP)
+        times_s += (action.at_s for action in returns if device in action.devices)
+    return tuple(sorted(times_s))
+
+
+def _expiries(
+    update: TableUpdate, join: Igmp | None, queries_s: tuple[float, ...], intervals_s: list[float]
 ) -> Iterator[DelayedUpdate]:
-    """Relate an update to the last query before its report, which arrived ``age_s`` earlier."""
-    if count := bisect_right(queries_s, update.at_s - age_s):
-        restarts_s = queries_s[count:] if restarts else ()
-        yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + age_s, restarts_s=restarts_s)
+    """Relate an expiry to the last query before the entry's last report, and to the entry's join."""
+    for interval_s in intervals_s:
+        if count := bisect_right(queries_s, update.at_s - interval_s):
+            yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + interval_s)
+        if join is not None:
+            earliest_s = join.at_s + interval_s
+            latest_s = earliest_s + _REPETITION_S[Dialect(join.protocol), join.what]
+            yield DelayedUpdate(update=update, earliest_s=earliest_s, latest_s=latest_s)
 
 
 def _membership_intervals_s(history: History, device: str, dialect: Dialect) -> list[float]:
