@@ -358,7 +358,7 @@ class RandomOutcomes:
             if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):
                 yield "expiry-order"
             query_round = (update.switch, update.group, latest_s)
-            if update.present and query_round not in checked_rounds:
+            if update.present and latest_s <= evaluated.until_s and query_round not in checked_rounds:
                 checked_rounds.add(query_round)
                 configs = domain.switches[update.switch].configs
                 may_suppress = any(map(_relays_reports_to_hosts, configs))
