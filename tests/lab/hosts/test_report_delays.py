@@ -1,0 +1,105 @@
+"""A pass must not rest on the random delay of a report, even if the model cannot reproduce the lab."""
+
+import pytest
+
+from _mcast.analysis.verdicts.model import Status
+from multicast_harness import LabFailure, open_lab, run_scenario
+
+pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
+
+SCENARIO = """\
+scenario: A restarted switch learns a member from the answer to its query
+duration: 45s
+network:
+  switches:
+    sw: {{profile: linux-bridge, snooping: on, querier: {{version: 2, max_response: 10s}}}}
+  nodes:
+    a: {{on: sw, linux: {{commands: [ip link]}}}}
+    b: {{on: sw}}
+traffic: {{feed: {{group: 239.1.1.1, senders: b, receivers: a, rate: 10/s}}}}
+timeline: [{steps}]
+expect: [{expectation}]
+"""
+REJOIN = "{at: 15s, link_down: [a, sw]}, {at: 20s, link_up: [a, sw]}"
+
+OWN_BOND = """\
+scenario: A port-channel returns and queries its host
+network:
+  switches:
+    sw:
+      profile: class-c
+      snooping: on
+      querier: on
+      ports: {Po1: {members: [g1, g2], lacp: active, lacp_rate: slow}}
+  nodes:
+    a:
+      nics: {e1: {on: "sw:g1", address: 10.1.0.1/24}, e2: {on: "sw:g2"}}
+      linux:
+        managed: off
+        commands:
+          - ip link add name bond0 up type bond miimon 100 mode 802.3ad lacp_rate fast
+          - ip link set e1 master bond0
+          - ip link set e2 master bond0
+          - ip address add 10.1.0.1/24 dev bond0
+    b: {on: sw, address: 10.1.0.2/24}
+traffic: {feed: {group: 239.1.1.1, senders: b, receivers: a, rate: 5/s}}
+"""
+
+
+def write(tmp_path, steps="", expectation=""):
+    file = tmp_path / "delay.scenario.yaml"
+    file.write_text(SCENARIO.format(steps=steps, expectation=expectation))
+    return file
+
+
+@pytest.mark.parametrize(("from_s", "is_withheld"), [(29, True), (31, False)])
+def test_irrelevant_command_does_not_hide_a_late_report(tmp_path, from_s, is_withheld):
+    file = write(tmp_path, REJOIN, f"{{deliver: feed, from: {from_s}s, result: all}}")
+    outcome = run_scenario(file, backend="virtual", folder=tmp_path)
+    assert outcome.status is Status.PASSED
+    assert bool(outcome.counterexamples) is is_withheld
+
+
+@pytest.mark.parametrize("idle_s", [15, 3700], ids=["running-program", "too-long-to-replay"])
+def test_python_test_with_a_program_must_allow_for_the_delay(tmp_path, idle_s):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path) as lab:
+        lab.nodes["b"].start("sleep", "10000")
+        lab.do(join={"node": "a", "stream": "feed"})
+        lab.sleep(idle_s)
+        lab.start_traffic()
+        lab.expect(deliver="feed", after=1, until=2, result="all")
+        lab.do(link_down=["a", "sw"])
+        lab.sleep(5)
+        lab.do(link_up=["a", "sw"])
+        returned_s = lab.now
+        with pytest.raises(LabFailure, match="is unverified"):
+            lab.expect(deliver="feed", after=9, until=20, result="all")
+        lab.expect(deliver="feed", since=returned_s, after=11, until=20, result="all")
+
+
+def test_join_just_after_a_query_is_not_a_delayed_answer(tmp_path):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path) as lab:
+        lab.nodes["b"].run("true")
+        lab.do(link_down=["a", "sw"])
+        lab.sleep(15)
+        lab.do(link_up=["a", "sw"])
+        lab.sleep(2)
+        lab.do(join={"node": "a", "stream": "feed"})
+        lab.start_traffic()
+        lab.expect(deliver="feed", after=1, until=20, result="all")
+
+
+def test_answer_across_a_hosts_own_bond_can_follow_the_start_of_the_window(tmp_path):
+    file = tmp_path / "bond.scenario.yaml"
+    file.write_text(OWN_BOND)
+    with (
+        pytest.raises(LabFailure, match=r"(?s)unverified.*random delay"),
+        open_lab(file, backend="virtual", folder=tmp_path) as lab,
+    ):
+        lab.do(join={"node": "a", "stream": "feed"})
+        lab.start_traffic()
+        for wait_s, kind in ((17.3, "silence"), (65, "restore")):
+            lab.sleep(wait_s)
+            for member in ("a.e1", "a.e2"):
+                lab.do(**{kind: {"from": "sw", "to": member}})
+        lab.expect(deliver="feed", after=10, until=90, result="all")
