@@ -29,7 +29,7 @@ import yaml
 
 from _mcast.analysis.observations import model as observed
 from _mcast.analysis.observations.record import read
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import run_plan

@@ -16,7 +16,7 @@ from pathlib import Path
 from _mcast.analysis.observations.cluster_log import ClusterLog
 from _mcast.analysis.observations.model import ToolRecord
 from _mcast.analysis.observations.record import read
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.runner.request import RunRequest
 from _mcast.engine.runner.session import run_plan
 from _mcast.plan.build import build

@@ -21,8 +21,8 @@ from pathlib import Path
 
 from _mcast.analysis.observations.model import ClusterFormed, Record
 from _mcast.engine.common.base import Options
-from _mcast.engine.netns.hosts.commands import find_tool
 from _mcast.engine.netns.lab import Lab
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.linux.userns import isolate
 from _mcast.plan.build import build
 from _mcast.plan.types.model import Plan

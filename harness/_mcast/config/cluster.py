@@ -253,3 +253,8 @@ class ClusterConfig:
     def consensus_s(self) -> float:
         """The consensus timeout, whose default depends on the token timeout."""
         return self.times.consensus_s or CONSENSUS_FACTOR * self.token_s
+
+
+def milliseconds(seconds: float | None) -> int | None:
+    """Convert an optional time to the unit of corosync.conf."""
+    return None if seconds is None else round(seconds * 1000)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 
-from _mcast.config.cluster import KnetLink, Transport
+from _mcast.config.cluster import KnetLink, Transport, milliseconds
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
 from . import data
@@ -90,10 +90,6 @@ def _format(
         yield f"{indent}}}"
 
 
-def _milliseconds(duration_s: float | None) -> int | None:
-    return None if duration_s is None else round(duration_s * 1000)
-
-
 def _unless(value: object, default: object) -> object:
     return None if value == default else value
 
@@ -102,9 +98,9 @@ def _timers(plan: Plan, tool: PlanCorosync) -> _Settings:
     del plan
     times = tool.times
     return {
-        (_TOTEM, "token"): _milliseconds(times.token_s),
-        (_TOTEM, "token_coefficient"): _milliseconds(times.token_coefficient_s),
-        (_TOTEM, "consensus"): _milliseconds(times.consensus_s),
+        (_TOTEM, "token"): milliseconds(times.token_s),
+        (_TOTEM, "token_coefficient"): milliseconds(times.token_coefficient_s),
+        (_TOTEM, "consensus"): milliseconds(times.consensus_s),
     }
 
 
@@ -120,8 +116,8 @@ def _links(plan: Plan, tool: PlanCorosync) -> _Settings:
     for link in tool.knet.links:
         section = (*_TOTEM, ("interface", f"linknumber: {link.number}"))
         found[section, "knet_link_priority"] = _unless(link.priority, _DEFAULT_LINK.priority)
-        found[section, "knet_ping_interval"] = _milliseconds(link.ping_interval_s)
-        found[section, "knet_ping_timeout"] = _milliseconds(link.ping_timeout_s)
+        found[section, "knet_ping_interval"] = milliseconds(link.ping_interval_s)
+        found[section, "knet_ping_timeout"] = milliseconds(link.ping_timeout_s)
         found[section, "knet_pong_count"] = _unless(link.pong_count, _DEFAULT_LINK.pong_count)
         for end in map(plan.host, tool.endpoints(link) if link is not tool.knet.links[0] else ()):
             node = (("nodelist", ""), ("node", f"# the existing entry of {end.owner}"))
@@ -146,8 +142,8 @@ def _quorum(plan: Plan, tool: PlanCorosync) -> _Settings:
         found |= {
             (_DEVICE, "model"): "net",
             (_DEVICE, "votes"): device.votes,
-            (_DEVICE, "timeout"): _unless(_milliseconds(device.timeout_s), 10_000),
-            (_DEVICE, "sync_timeout"): _unless(_milliseconds(device.sync_timeout_s), 30_000),
+            (_DEVICE, "timeout"): _unless(milliseconds(device.timeout_s), 10_000),
+            (_DEVICE, "sync_timeout"): _unless(milliseconds(device.sync_timeout_s), 30_000),
             (_NET, "host"): plan.host(tool.qnetd_host).address_for(tool.group),
             (_NET, "port"): _unless(device.port, 5403),
             (_NET, "algorithm"): device.algorithm,

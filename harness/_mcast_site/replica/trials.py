@@ -7,7 +7,7 @@ from ipaddress import ip_network
 from itertools import count, pairwise
 
 from _mcast.assumptions import AssumptionCode
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
 from _mcast.engine.netns.workloads.paths import Path
 from .kernel_state.model import DeviceChange, HostChange, HostState, RestoreStep, commands_by_host

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from support import REPOSITORY
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from multicast_harness import diagnose_case
 from support.sites.past_incidents import write_blocked_flap
 

@@ -12,7 +12,7 @@ from unittest.mock import Mock
 import pytest
 
 from _mcast.cli import execute
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.errors import ExitCode
 from _mcast.plan.build import build_all

@@ -11,8 +11,9 @@ from ipaddress import ip_address
 import pytest
 
 from _mcast.config.linux_commands import command
-from _mcast.engine.netns.hosts.commands import find_tool, run_commands
+from _mcast.engine.netns.hosts.commands import run_commands
 from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast_site.ingest.bundles import Member

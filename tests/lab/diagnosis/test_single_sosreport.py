@@ -2,7 +2,7 @@
 
 import pytest
 
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.linux.userns import has_capabilities
 from multicast_harness import diagnose_case
 from support.sites.sosreports import RULES, write_sosreport

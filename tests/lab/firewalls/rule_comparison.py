@@ -4,7 +4,7 @@ from ipaddress import ip_address
 
 import pytest
 
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.net.protocols.firewall.host import HostFirewall
 from _mcast.net.protocols.firewall.packet import Direction, Packet

@@ -6,8 +6,9 @@ import re
 import pytest
 
 from _mcast.config.linux_commands import HANDLE, command
-from _mcast.engine.netns.hosts.commands import find_tool, run_commands
+from _mcast.engine.netns.hosts.commands import run_commands
 from _mcast.engine.netns.linux.namespaces import create_namespace, inside
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast_site.model.openings import (
     ADDRESS_RESOLUTION,

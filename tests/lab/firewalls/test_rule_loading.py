@@ -7,7 +7,7 @@ import pytest
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.netns.hosts import rule_loader
-from _mcast.engine.netns.hosts.commands import find_tool
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast_site.api import changes
 from _mcast_site.changes.change_check.load_check import load_in_namespace
 from _mcast_site.model.lab_rules import rewrite_for_lab

@@ -58,7 +58,7 @@ def test_command_is_not_run_without_a_private_daemon(monkeypatch):
 
 
 def test_missing_daemon_is_reported_with_its_package(tmp_path, monkeypatch):
-    monkeypatch.setattr(vswitchd, "find", lambda _: None)
+    monkeypatch.setattr(vswitchd, "find_tool", lambda _: None)
     file = tmp_path / "a.scenario.yaml"
     file.write_text(SCENARIO)
 

@@ -7,6 +7,7 @@ expectation, and the failure is explained like any other.
 from collections.abc import Iterator
 from dataclasses import replace
 
+from _mcast.plan.symptoms import has_minimum
 from _mcast.plan.types.model import (
     UNBOUNDED,
     Audience,
@@ -101,7 +102,7 @@ def _without_other_symptoms(expected: Expectation) -> Iterator[Expectation]:
     match expected:
         case ExpectLoad() if expected.share_at_least:
             yield replace(expected, share_at_least=0, share_at_most=0)
-        case ExpectDelivery() | ExpectMatrix() if _is_required(expected.duplicates):
+        case ExpectDelivery() | ExpectMatrix() if has_minimum(expected.duplicates):
             yield replace(expected, duplicates=(0, 0))
         case ExpectDelivery() if expected.subject.audience in {Audience.NAMED, Audience.NON_MEMBERS}:
             yield ExpectLoad(
@@ -124,15 +125,15 @@ def _without_lateness(expected: ExpectDelivery | ExpectMatrix) -> Iterator[Expec
         yield replace(expected, latency=DelayBounds(at_most_s=latency.at_least_s / 2))
     if (jitter := expected.jitter) is not None and jitter.at_least_s:
         yield replace(expected, jitter=DelayBounds(at_most_s=jitter.at_least_s / 2))
-    if _is_required(expected.reordered):
+    if has_minimum(expected.reordered):
         yield replace(expected, reordered=(0, 0))
 
 
 def _healthy_report(expected: ExpectReport) -> Iterator[ExpectReport]:
     is_late = expected.first is not None and expected.first[0] > 1
-    if _is_required(expected.loss) or is_late or expected.last_s or expected.status:
+    if has_minimum(expected.loss) or is_late or expected.last_s or expected.status:
         yield replace(expected, loss=(0.0, 0.0), status=0 if expected.status else None)
-    if _is_required(expected.duplicates):
+    if has_minimum(expected.duplicates):
         yield replace(expected, duplicates=(0, 0))
 
 
@@ -154,14 +155,9 @@ def _healthy_cluster(history: History, expected: ExpectCluster) -> Iterator[Expe
         yield replace(plain, quorate=running)
     if expected.longest_pause_s is not None and (least_s := expected.longest_pause_s[0]):
         yield replace(plain, longest_pause_s=(0.0, least_s))
-    if _is_required(expected.new_rings):
+    if has_minimum(expected.new_rings):
         yield replace(plain, new_rings=(0, 0))
     if expected.link_down:
         yield replace(plain, links_up=True)
     if expected.device_votes is False:
         yield replace(plain, device_votes=True)
-
-
-def _is_required(bounds: tuple[float, float] | None) -> bool:
-    """Return whether the bounds of a symptom exclude zero."""
-    return bounds is not None and bounds[0] > 0

@@ -8,7 +8,7 @@ A node's own files replace the generated ones.
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields
 
-from _mcast.config.cluster import KnetLink, QuorumDevice, QuorumOptions, Transport
+from _mcast.config.cluster import KnetLink, QuorumDevice, QuorumOptions, Transport, milliseconds
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
@@ -115,7 +115,7 @@ def _totem(tool: PlanCorosync) -> _Settings:
     for field in fields(tool.times):
         value = getattr(tool.times, field.name)
         key = _TIMES.get(field.name, field.name.removesuffix("_s"))
-        found[key] = _milliseconds(value) if field.name.endswith("_s") else value
+        found[key] = milliseconds(value) if field.name.endswith("_s") else value
     found["netmtu"] = None if tool.net_mtu == _ETHERNET_MTU else tool.net_mtu
     for link in tool.knet.links:
         found |= _below(f"interface.{link.number}", _interface(tool, link))
@@ -136,8 +136,8 @@ def _interface(tool: PlanCorosync, link: KnetLink) -> _Settings:
     if tool.transport is Transport.KNET:
         return found | {
             "knet_link_priority": link.priority,
-            "knet_ping_interval": _milliseconds(link.ping_interval_s),
-            "knet_ping_timeout": _milliseconds(link.ping_timeout_s),
+            "knet_ping_interval": milliseconds(link.ping_interval_s),
+            "knet_ping_timeout": milliseconds(link.ping_timeout_s),
             "knet_pong_count": link.pong_count,
         }
     if tool.broadcast:
@@ -155,7 +155,7 @@ def _quorum(tool: PlanCorosync) -> _Settings:
         **_tie_breaker(options),
     }
     if options.last_man_standing:
-        window = _milliseconds(options.last_man_standing_window_s)
+        window = milliseconds(options.last_man_standing_window_s)
         found |= {"last_man_standing": 1, "last_man_standing_window": window}
     if options.device is not None:
         found |= _below("device", _device(options.device))
@@ -174,12 +174,12 @@ def _device(device: QuorumDevice) -> _Settings:
     return {
         "model": "net",
         "votes": device.votes,
-        "timeout": _milliseconds(device.timeout_s),
-        "sync_timeout": _milliseconds(device.sync_timeout_s),
+        "timeout": milliseconds(device.timeout_s),
+        "sync_timeout": milliseconds(device.sync_timeout_s),
         "net.port": device.port,
         "net.algorithm": device.algorithm,
         "net.tie_breaker": device.tie_breaker,
-        "net.connect_timeout": _milliseconds(device.connect_timeout_s),
+        "net.connect_timeout": milliseconds(device.connect_timeout_s),
         "net.keep_active_partition_tie_breaker": None if device.keep_active_partition_tie_breaker else "off",
     }
 
@@ -209,10 +209,6 @@ def _addresses(tool: PlanCorosync, links: tuple[tuple[Address, ...], ...]) -> _S
             node[f"ring{link.number}_addr"] = addresses[index]
         found |= _below(f"nodelist.node.{index}", node)
     return found
-
-
-def _milliseconds(seconds: float | None) -> int | None:
-    return None if seconds is None else round(seconds * 1000)
 
 
 def _below(section: str, settings: Mapping[str, object]) -> _Settings:

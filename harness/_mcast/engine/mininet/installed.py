@@ -5,7 +5,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from _mcast.errors import HostError
-from ..netns.switches.vswitchd import find
+from ..netns.linux.tools import find_tool
 
 PROGRAMS = {
     "mnexec": "mininet",
@@ -27,7 +27,7 @@ def interpreter() -> str:
     no interpreter has Mininet or if a required program is missing.
     """
     for program, package in PROGRAMS.items():
-        if find(program) is None:
+        if find_tool(program) is None:
             raise HostError(
                 f"Mininet requires {program}, which is not installed", f"apt-get install {package}"
             )

@@ -102,7 +102,8 @@ def try_features(features: Sequence[KernelFeature]) -> Iterator[tuple[KernelFeat
 
     The caller must be an isolated child process, with which the network namespace of the attempts vanishes.
     """
-    from ..netns.hosts.commands import find_tool, run_commands  # noqa: PLC0415  only the child loads the backend
+    from ..netns.hosts.commands import run_commands  # noqa: PLC0415  only the child loads the backend
+    from ..netns.linux.tools import find_tool  # noqa: PLC0415  only the child loads the backend
 
     with inside(create_namespace()):
         run_commands([parse_command("ip link add name v0 type veth peer name v1")])

@@ -34,7 +34,7 @@ from _mcast.scenario.source.duration import format_elapsed
 from ..common.arrivals import deliveries_per_second
 from .backends import NETNS, VIRTUAL, check_available, create
 from .outcome import Outcome
-from .predict import predict
+from .predict import predict_or_interrupt
 from .request import RunRequest
 from .sensitivity import is_predictable, statuses_of
 
@@ -231,9 +231,7 @@ def _is_unconfirmed_pass(outcome: Outcome) -> bool:
 
 
 def _is_confirmed_by_model(outcome: Outcome) -> bool:
-    predicted = outcome.other or predict(outcome.plan).outcome
-    if predicted.interrupted:
-        raise KeyboardInterrupt
+    predicted = outcome.other or predict_or_interrupt(outcome.plan).outcome
     return statuses_of(predicted) == statuses_of(outcome)
 
 

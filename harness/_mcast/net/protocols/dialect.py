@@ -60,6 +60,11 @@ class Dialect(Enum):
         return _BY_ETHERTYPE.get(frame[12:14])
 
     @property
+    def prefix(self) -> str:
+        """The word that precedes the name of an MLD setting in a message. It is empty for IGMP."""
+        return "MLD " if self is Dialect.MLD else ""
+
+    @property
     def unspecified(self) -> Address:
         """The unspecified address: 0.0.0.0 or ::."""
         return IPv4Address(0) if self is Dialect.IGMP else IPv6Address(0)

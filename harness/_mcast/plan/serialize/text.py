@@ -258,18 +258,11 @@ def _links(plan: Plan) -> Iterator[str]:
 
 def _protocol(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
     """Yield the lines that describe a switch's configuration for one protocol."""
-    name = _protocol_prefix(behaviour.dialect)
+    name = behaviour.dialect.prefix
     for line in _behaviour(behaviour, speed):
         yield f"  {name}{line}"
     querier = behaviour.querier
     yield f"  {name}querier: {'off' if querier is None else _querier(querier, speed)}"
-
-
-def _protocol_prefix(dialect: Dialect) -> str:
-    """Return the prefix that marks a protocol's lines in the plan description: ``MLD`` for MLD, empty for
-    IGMP.
-    """
-    return "MLD " if dialect is Dialect.MLD else ""
 
 
 def _behaviour(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
@@ -397,7 +390,7 @@ def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
     yield ", ".join(words)
     for dialect, querier in host.querier.items():
         does = _querier(querier.config, plan.speed) if querier.on else "off"
-        yield f"  {_protocol_prefix(dialect)}querier: {does}"
+        yield f"  {dialect.prefix}querier: {does}"
     for config in host.emulated.values():
         yield f"  emulated {config.dialect.name}: {_emulated(config, plan.speed)}"
 

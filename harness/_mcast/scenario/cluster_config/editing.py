@@ -72,7 +72,7 @@ def corosync_text(config: ClusterConfig) -> str:
     if config.major_version < CURRENT_VERSION:
         # With corosync 1, cman or Pacemaker counts the votes.
         _set(_child(root, "quorum"), "provider", "corosync_votequorum")
-    return _format(root)
+    return format_sections(root) + "\n"
 
 
 def file_text(config: ClusterConfig) -> str:
@@ -157,10 +157,6 @@ def without_device(config: ClusterConfig) -> ClusterConfig:
         if path == "quorum.device":
             editor.remove(section)
     return replace(_parse_like(editor.text, config), nodes=config.nodes)
-
-
-def _format(root: Section) -> str:
-    return format_sections(root) + "\n"
 
 
 def _resolved_sections(config: ClusterConfig) -> Section:

@@ -8,7 +8,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.engine.netns.hosts.commands import find_tool, has_corosync
+from _mcast.engine.netns.hosts.commands import has_corosync
+from _mcast.engine.netns.linux.tools import find_tool
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.events import Event, Progress
 from _mcast.errors import HarnessError, HostError

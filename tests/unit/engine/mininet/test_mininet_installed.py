@@ -13,7 +13,9 @@ def machine(monkeypatch, tmp_path):
     """Describe a machine: the programs that it lacks, and where Mininet's package is."""
 
     def describe(*lacks, here, debian):
-        monkeypatch.setattr(installed, "find", lambda name: None if name in lacks else f"/usr/bin/{name}")
+        monkeypatch.setattr(
+            installed, "find_tool", lambda name: None if name in lacks else f"/usr/bin/{name}"
+        )
         monkeypatch.setattr(installed, "find_spec", lambda _: object() if here else None)
         folder = tmp_path if debian else tmp_path / "missing"
         monkeypatch.setattr(installed, "_OF_DEBIAN", (folder, "/usr/bin/python3"))

@@ -7,7 +7,6 @@ or iptables rules run as one batch, and kernel settings are written directly.
 
 import os
 import re
-import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -19,7 +18,7 @@ from _mcast.config.ovs_commands import VSCTL
 from _mcast.engine.common.guest import is_guest_kernel
 from _mcast.errors import LabError
 from _mcast.net.sockets.system_calls import memfd_create
-from ..linux.tools import PATH
+from ..linux.tools import PATH, find_tool
 
 LIMIT_S = 10.0
 """The time limit, in seconds, for one process. A command normally takes a few milliseconds."""
@@ -42,11 +41,6 @@ class CommandResult:
 
 RunVsctl = Callable[[LinuxCommand], CommandResult]
 """A function that runs an ``ovs-vsctl`` command against the daemons of one host."""
-
-
-def find_tool(tool: str) -> str | None:
-    """Return the path of a tool, or None if it is not installed."""
-    return shutil.which(tool, path=PATH)
 
 
 def has_corosync() -> bool:

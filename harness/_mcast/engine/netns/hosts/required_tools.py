@@ -3,8 +3,8 @@
 from _mcast.config.ovs_commands import VSCTL
 from _mcast.errors import HostError
 from _mcast.plan.types.model import Plan
+from ..linux.tools import find_tool
 from ..switches import vswitchd
-from .commands import find_tool
 
 _PACKAGES = {"ip": "iproute2", "bridge": "iproute2", "tc": "iproute2", "nft": "nftables", "ipset": "ipset"}
 """The Debian package of each tool. The remaining tools are part of iptables."""

@@ -12,8 +12,9 @@ from _mcast.config.linux_commands import LinuxCommand, check_command
 from _mcast.config.rule_files import LoadError, Requirement, RuleFile, count_open_braces
 from _mcast.engine.child_process import call_in_child
 from _mcast.errors import HostError, LabError
+from ..linux.tools import find_tool
 from ..linux.userns import isolate
-from .commands import find_tool, run_commands
+from .commands import run_commands
 from .rule_errors import parse_errors
 
 MAX_ATTEMPTS = 200

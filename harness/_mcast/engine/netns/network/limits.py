@@ -179,7 +179,7 @@ def _switch_timers(plan: Plan, switch: PlanSwitch, *, leaves: bool) -> Iterator[
     for behaviour in _behaviours(plan, switch):
         if not behaviour.snooping:
             continue
-        of, under = _of(behaviour.dialect), _settings_path(behaviour.dialect)
+        of, under = behaviour.dialect.prefix, _settings_path(behaviour.dialect)
         yield TimerLimit(
             owner=switch.name,
             name=f"{of}membership interval",
@@ -219,11 +219,6 @@ def _behaviours(plan: Plan, switch: PlanSwitch) -> tuple[SnoopingConfig, ...]:
     )
 
 
-def _of(dialect: Dialect) -> str:
-    """Return the prefix that marks a timer's name as belonging to MLD. The prefix is empty for IGMP."""
-    return "MLD " if dialect is Dialect.MLD else ""
-
-
 def _settings_path(dialect: Dialect) -> tuple[str, ...]:
     """Return the key path under which a scenario file stores a switch's IGMP or MLD settings."""
     return ("mld",) if dialect is Dialect.MLD else ()
@@ -239,7 +234,7 @@ def _querier_timers(owner: str, querier: QuerierConfig, under: tuple[str, ...]) 
     """Yield the timers of a querier whose settings are at the key path ``under``."""
     yield TimerLimit(
         owner=owner,
-        name=f"{_of(querier.dialect)}max response time",
+        name=f"{querier.dialect.prefix}max response time",
         value_s=querier.max_response_s,
         floor_s=WIRE_RESPONSE_S[querier.dialect],
         reason=_RESPONSE_REASONS[querier.dialect],
@@ -251,7 +246,7 @@ def _querier_timers(owner: str, querier: QuerierConfig, under: tuple[str, ...]) 
     ):
         yield TimerLimit(
             owner=owner,
-            name=f"{_of(querier.dialect)}{name}",
+            name=f"{querier.dialect.prefix}{name}",
             value_s=value_s,
             floor_s=TIMER_FLOOR_S,
             reason="limited by the accuracy of the lab's event loop",

@@ -31,7 +31,7 @@ from _mcast.plan.types.model import Plan
 from _mcast.scenario.profiles import DataPlane
 from ..links.wiring import BRIDGE
 from ..linux.namespaces import inside
-from ..linux.tools import PATH
+from ..linux.tools import PATH, find_tool
 from .json_rpc import JsonRpc
 
 LIMIT_S = 10.0
@@ -56,14 +56,9 @@ _DATABASE = "Open_vSwitch"
 Row = dict[str, object]
 
 
-def find(tool: str) -> str | None:
-    """Return the path of a program, or None if it is not installed."""
-    return shutil.which(tool, path=PATH)
-
-
 def missing() -> tuple[str, str] | None:
     """Return the first missing program and its package, or None if all are installed."""
-    return next(((tool, package) for tool, package in TOOLS.items() if find(tool) is None), None)
+    return next(((tool, package) for tool, package in TOOLS.items() if find_tool(tool) is None), None)
 
 
 def check_tools(plan: Plan) -> None:
@@ -350,7 +345,7 @@ def bring_up(switches: Sequence[tuple[Vswitchd, BridgeSettings]]) -> None:
 
 
 def _require_tool(tool: str) -> str:
-    path = find(tool)
+    path = find_tool(tool)
     if path is None:
         raise HostError(f"{tool} is not installed", f"apt-get install {TOOLS[tool]}")
     return path

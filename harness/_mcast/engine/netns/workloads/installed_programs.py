@@ -14,9 +14,9 @@ from _mcast.plan.types.implementations import Made
 from _mcast.plan.types.model import Plan
 from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.corosync import PlanCorosync
-from ..hosts.commands import find_tool
 from ..linux.interfaces import interface_of
 from ..linux.sockets import INTERFACE
+from ..linux.tools import find_tool
 from .probe_process import SETPRIV
 
 _VERSION_TIMEOUT_S = 5.0

@@ -19,9 +19,8 @@ from _mcast.engine.node_programs import isolation
 from _mcast.errors import HostError
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.system_calls import pidfd_open, pidfd_send_signal
-from ..hosts.commands import find_tool
 from ..linux.error_hints import SystemCallError
-from ..linux.tools import PATH
+from ..linux.tools import PATH, find_tool
 
 SETPRIV = "setpriv"
 _READ_SIZE = 1 << 16

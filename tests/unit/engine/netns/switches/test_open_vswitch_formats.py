@@ -65,7 +65,9 @@ def test_snooping_settings_map_to_database_columns() -> None:
 
 
 def test_missing_program_error_names_package_and_workaround(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(vswitchd, "find", lambda tool: None if tool == "ovs-vswitchd" else f"/bin/{tool}")
+    monkeypatch.setattr(
+        vswitchd, "find_tool", lambda tool: None if tool == "ovs-vswitchd" else f"/bin/{tool}"
+    )
     emulated = plan()
     vswitchd.check_tools(emulated)
     first = replace(emulated.switches[0], data_plane=DataPlane.OPENVSWITCH)
