@@ -16,6 +16,7 @@ from enum import Enum
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NoReturn, TypeVar
 
+from _mcast.net.addresses import try_parse
 from _mcast.net.protocols.probes.omping_config import (
     DEFAULT_HOPS,
     DEFAULT_PERIOD_S,
@@ -293,11 +294,8 @@ class _OptionParser:
         text = getattr(self._found, name)
         if text is None:
             return None
-        try:
-            number = float(text)
-        except ValueError:
-            number = math.nan
-        if not math.isnan(number) and fits(number):
+        number = try_parse(float, text)
+        if number is not None and not math.isnan(number) and fits(number):
             return number
         self._errors.append(f"{option} {text}: expected {wanted}")
         return None

@@ -202,9 +202,8 @@ def _route(
     recording: Recording, record: RouteRecord, row: Row, links: Links, *, is_ipv6: bool
 ) -> Route | None:
     """Convert a route. Return None if the replica does not need it, or cannot have it."""
-    try:
-        destination = ip_network(record.prefix(is_ipv6=is_ipv6))
-    except ValueError:
+    destination = try_parse(ip_network, record.prefix(is_ipv6=is_ipv6))
+    if destination is None:
         recording.note(row, "the replica does not have this unreadable route")
         return None
     kind, options = _normalise_route(record, destination, links)
