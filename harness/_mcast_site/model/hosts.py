@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Generic, TypeVar
 
+from .algorithms import group_by
 from .host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
 
 BRIDGE_PORT = "bridge_slave"
@@ -147,9 +148,7 @@ class HostNetwork(Generic[_I_co]):
         an interface several masters by mistake. By default, the lists follow from each ``master``.
         """
         self.interfaces: Mapping[str, _I_co] = {interface.name: interface for interface in interfaces}
-        self._members: dict[str, list[_I_co]] = {}
-        for interface in self.interfaces.values():
-            self._members.setdefault(interface.master, []).append(interface)
+        self._members = group_by(self.interfaces.values(), lambda interface: interface.master)
         for master, names in (members or {}).items():
             self._members[master] = [self.interfaces[name] for name in names]
 
