@@ -217,9 +217,8 @@ class Cabling:
             port = self.index.parsed(switch, name)
             certainty = self._checked(switch, port, device, described)
             if certainty > Certainty.CONTROLLER and not self.tables.contradicts(switch, port, device):
-                candidate = self.candidate(
-                    switch, port, format_port_description(switch, port), port.description
-                )
+                evidence = f"{port.name} on {switch}: {port.description}"
+                candidate = self.candidate(switch, port, evidence, port.description)
                 yield replace(candidate, certainty=certainty)
 
     def _checked(self, switch: str, port: Port, device: str, certainty: Certainty) -> Certainty:
@@ -242,8 +241,3 @@ def most_certain(candidates: Sequence[_C], links: int = 1) -> list[_C]:
     ranked = sorted((candidate.certainty for candidate in candidates), reverse=True)
     reliable = [certainty for certainty in ranked if certainty > Certainty.DOUBTFUL] or ranked
     return [candidate for candidate in candidates if candidate.certainty >= reliable[:links][-1]]
-
-
-def format_port_description(switch: str, port: Port) -> str:
-    """Format a port's description, prefixed with the names of the port and its switch."""
-    return f"{port.name} on {switch}: {port.description}"

@@ -17,7 +17,7 @@ from _mcast.reporting.text.colour import Painter
 from _mcast.terminal import fit_terminal, terminal_width, uses_colour, wrap, wrap_lines
 from _mcast.text import abbreviate
 from _mcast_site.case.reading import Reading, apply_rules, qualify_excerpt
-from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence
+from _mcast_site.diagnosis.cause_types import Cause
 from _mcast_site.diagnosis.formatting import format_locations
 from _mcast_site.facts.snooping import Members
 from _mcast_site.ingest.bundles import Snapshot
@@ -210,7 +210,8 @@ def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
     yield from wrap(f"{number}. ", f"{kind.title} ({cause.certainty}, score {cause.score})")
     for label, entries in (("+", cause.supports), ("against", cause.against)):
         for evidence in entries:
-            yield from _labelled(label, f"{evidence.text} [{_where(evidence)}]")
+            locations = abbreviate(format_locations(evidence.facts), 4)
+            yield from _labelled(label, f"{evidence.text} [{locations}]")
     at = f"  ({kind.at})" if kind.at else ""
     confirmation = list(_labelled("confirm", f"{kind.command}{at}"))
     if confirmation and kind.command not in confirmation[0]:  # the command must stay on one line
@@ -221,10 +222,6 @@ def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
     yield from _labelled("fix", kind.remedy)
     if kind.catalogue:
         yield f"   lab     mcast run scenarios/{kind.catalogue}.scenario.yaml"
-
-
-def _where(evidence: CauseEvidence) -> str:
-    return abbreviate(format_locations(evidence.facts), 4)
 
 
 def _labelled(label: str, text: str) -> Iterable[str]:
