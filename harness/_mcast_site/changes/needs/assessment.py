@@ -227,7 +227,7 @@ class Assessment:
         """Return whether the input does not resolve an address on a link between two running nodes."""
         running = {node: self.state.running[node] for node in (first, second)}
         for need in corosync_needs(replace(self.state, running=running)):
-            if need.kind is NeedKind.LINK and _has_unknown_fault(need):
+            if need.kind is NeedKind.LINK and any(fault.health is Health.UNKNOWN for fault in need.faults):
                 return True
         return False
 
@@ -378,10 +378,6 @@ class Assessment:
 def severity(outcome: ConnectionOutcome) -> tuple[int, bool]:
     """Rank an outcome by its health. Of two equal faults, a certain one outranks a guess."""
     return outcome.health.rank, not outcome.is_guess
-
-
-def _has_unknown_fault(need: Need) -> bool:
-    return any(fault.health is Health.UNKNOWN for fault in need.faults)
 
 
 def _by_preference(numbers: Iterable[int], config: ClusterConfig) -> list[int]:

@@ -55,7 +55,7 @@ def open_firewall(
         is_shared=is_shared,
     )
     # No rule can precede the blacklist.
-    cites_address_set = any(_is_set(source) for source in sources)
+    cites_address_set = any(" ipset " in source.section or " aliases" in source.section for source in sources)
     if exemption is None or cites_address_set:
         return correction
     lines = _accept_lines(exemption, paths, drops)
@@ -108,10 +108,6 @@ def _responsible_lines(drops: dict[str, CompiledRule]) -> tuple[str, list[Source
     # The line that enables the firewall is the origin of its default policy, but is not wrong.
     cited = [source for source in sources if not source.text.startswith("enable")]
     return file, cited, is_shared
-
-
-def _is_set(source: SourceLine) -> bool:
-    return " ipset " in source.section or " aliases" in source.section
 
 
 def _parse(

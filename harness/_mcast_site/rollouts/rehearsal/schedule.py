@@ -185,15 +185,11 @@ def _final_restarts(start: SiteState, transitions: Sequence[StepTransition]) -> 
     state = final_state(start, transitions)
     nodes = _running_since_last_change(state, transitions)
     is_large = len(state.running) > SMALL_CLUSTER
-    if is_large and not _has_any_firewall(state):
+    if is_large and not any(state.firewall(host) for host in state.hosts):
         nodes = nodes[:1]  # No connection is tracked, so one restart shows whether the files work.
     restarts = (Operation(action=StepAction.RESTART, device=node) for node in nodes)
     steps = (RolloutStep(text=f"restart corosync on {each.device}", operations=(each,)) for each in restarts)
     return perform_all(state, steps)
-
-
-def _has_any_firewall(state: SiteState) -> bool:
-    return any(state.firewall(host) for host in state.hosts)
 
 
 def _running_since_last_change(final: SiteState, transitions: Sequence[StepTransition]) -> list[str]:
