@@ -452,7 +452,7 @@ class CauseSearch:
         if on_switches := self._heal_on_switches(heals, paths):
             return on_switches
         # The search among groups of suspects is slow and rarely needed, so it comes last.
-        return smallest_set(suspects, heals, _group)
+        return smallest_set(suspects, heals, lambda suspect: (suspect.host, suspect.state_class))
 
     def _heal_on_switches(
         self, heals: Callable[[Sequence[Suspect]], bool], paths: Sequence[Path]
@@ -560,7 +560,3 @@ class CauseSearch:
 
 def _resets(suspects: Iterable[Suspect]) -> list[HostChange]:
     return [(suspect.host, suspect.reset) for suspect in suspects]
-
-
-def _group(suspect: Suspect) -> tuple[str, StateClass]:
-    return suspect.host, suspect.state_class

@@ -9,7 +9,7 @@ from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from ipaddress import ip_address
 
 from _mcast.net.addresses import try_parse
-from _mcast_site.model.devices import Device, Port
+from _mcast_site.model.devices import Device
 from _mcast_site.model.port_index import PortIndex, member_vlans, untagged_vlan
 from _mcast_site.model.port_vlans import DEFAULT_VLAN
 from _mcast_site.model.vlan_ranges import format_ranges
@@ -66,7 +66,7 @@ def bridged_vlans(
         signature = (
             tuple(map(_without_labels, entries)),
             tuple(device.has_vlan(vlan) for device in index.devices.values()),
-            tuple(_membership(port, vlan) for port in ports),
+            tuple((vlan in member_vlans(port), vlan == untagged_vlan(port)) for port in ports),
             tuple(_without_labels(_settings_of(bridge, vlan)) for bridge in bridges),
         )
         groups.setdefault(signature, []).append((min(map(_querier_address, entries)), vlan))
@@ -81,10 +81,6 @@ def group_remarks(groups: Mapping[int, Sequence[int]]) -> Iterator[str]:
     for vlan, others in groups.items():
         if others:
             yield f"VLAN {vlan} also represents these VLANs with the same settings: {format_ranges(others)}"
-
-
-def _membership(port: Port, vlan: int) -> tuple[bool, bool]:
-    return vlan in member_vlans(port), vlan == untagged_vlan(port)
 
 
 def _settings_of(bridge: HostBridge, vlan: int) -> ScenarioValue:

@@ -360,7 +360,8 @@ def routing_steps(routing: Routing) -> Iterator[RestoreStep]:
         else:
             removals.append(route.row.step(route.command("del", "proto", "kernel")))
     steps: list[RestoreStep] = []
-    for group in sorted(groups.values(), key=_uses_gateway):  # The routes without a gateway come first.
+    # The routes without a gateway come first.
+    for group in sorted(groups.values(), key=lambda routes: any(route.gateways for route in routes)):
         steps += _group_steps(group, routing.derived)
     steps += removals
     steps += [rule.row.step(rule.delete[0]) for rule in routing.deleted_rules]
@@ -368,10 +369,6 @@ def routing_steps(routing: Routing) -> Iterator[RestoreStep]:
     # Each address family needs a process of its own. An IPv4 route can have an IPv6 gateway.
     ipv4_first = sorted(steps, key=lambda step: "-6" in step.command.argv)
     return iter(ipv4_first)
-
-
-def _uses_gateway(group: list[Route]) -> bool:
-    return any(route.gateways for route in group)
 
 
 def _group_steps(group: list[Route], derived: list[Route]) -> Iterator[RestoreStep]:
