@@ -24,7 +24,7 @@ from ..emit.rollout import (
 from ..emit.site_change import site_change, with_tested_commands
 from ..emit.text import format_commands
 from ..model.changes import ManualEdit, SiteChange
-from ..search.fix.model import CandidateChange, Change
+from ..search.fix.model import Change
 from ..search.fix.search import Fix, SearchResult, apply_changes, is_healthy
 from .change_check.formatting import describe_loss, format_forecast, format_transition
 from .change_check.transition import (
@@ -140,7 +140,7 @@ class FixCommands:
 
     def _works_with_version_3(self, fix: Fix) -> bool:
         """Return whether the fix still works if its queriers use IGMPv3."""
-        moves = tuple(_with_version_3_queriers(move) for move in fix.moves)
+        moves = tuple(replace(move, changes=tuple(map(_with_version_3, move.changes))) for move in fix.moves)
         try:
             plan = build(apply_changes(self.variant, moves, self.expect))
         except HarnessError:
@@ -172,10 +172,6 @@ def _is_live(fix: Fix) -> bool:
     Only then can the packet loss during the change be predicted.
     """
     return all(_STATIC_KEYS.isdisjoint(place[3:]) for move in fix.moves for place, _ in move.changes)
-
-
-def _with_version_3_queriers(move: CandidateChange) -> CandidateChange:
-    return replace(move, changes=tuple(map(_with_version_3, move.changes)))
 
 
 def _with_version_3(change: Change) -> Change:

@@ -88,10 +88,6 @@ def _physical_ports(hosts: Mapping[str, HostState], port: Port) -> list[Port]:
     return [(hypervisor, name) for name in reached if not adapters[name].cable]
 
 
-def _ports_below(host: HostState, name: str) -> list[Port]:
-    return [(host.name, adapter) for adapter in adapters_below(host, name)]
-
-
 def _place_links(hosts: Sequence[HostState], addresses: _Addresses) -> list[tuple[Port, int]]:
     """Return the adapters below the addresses of each link, with the number of the link.
 
@@ -117,8 +113,8 @@ def _place_links(hosts: Sequence[HostState], addresses: _Addresses) -> list[tupl
 def _ports_below_address(host: HostState, address: Address) -> list[Port]:
     """Return the adapters below the first interface that has an address and any adapter."""
     for owner in owners_of(host, address):
-        if ports := _ports_below(host, owner.name):
-            return ports
+        if adapters := adapters_below(host, owner.name):
+            return [(host.name, adapter) for adapter in adapters]
     return []
 
 

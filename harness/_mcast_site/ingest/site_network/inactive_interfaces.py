@@ -30,7 +30,7 @@ def inactive_interfaces(host: Configuration, earlier: Configuration | None) -> s
 def _not_created(host: Configuration) -> set[str]:
     """Return the interfaces that the files of a host do not bring up at boot."""
     # A bridge that loses its definition is not created, even if its ports still refer to it.
-    return _not_started(host.device) | kept_down(host) | _undefined(host.device)
+    return _not_started(host.device) | _configured_by(host, _STAYS_DOWN) | _undefined(host.device)
 
 
 def down_interfaces(device: Device) -> set[str]:
@@ -50,11 +50,6 @@ def _undefined(device: Device) -> set[str]:
         if not interface.kind and _VIRTUAL_NAME.fullmatch(name):
             names.add(name)
     return names
-
-
-def kept_down(host: Configuration) -> set[str]:
-    """Return the interfaces that are configured to stay down."""
-    return _configured_by(host, _STAYS_DOWN)
 
 
 def without_arp(host: Configuration) -> set[str]:
