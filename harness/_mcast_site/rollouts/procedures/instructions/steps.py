@@ -172,16 +172,12 @@ def _merged(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
     for block in blocks:
         if not block.lines:
             continue
-        if merged and _differ_only_in_devices(merged[-1], block):
+        if merged and replace(merged[-1], devices=block.devices) == block:
             devices = dict.fromkeys((*merged[-1].devices, *block.devices))
             merged[-1] = replace(block, devices=tuple(devices))
         else:
             merged.append(block)
     return merged
-
-
-def _differ_only_in_devices(first: CommandBlock, second: CommandBlock) -> bool:
-    return replace(first, devices=second.devices) == second
 
 
 def _joined_checks(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
