@@ -202,9 +202,8 @@ def _route(
     recording: Recording, record: RouteRecord, row: Row, links: Links, *, is_ipv6: bool
 ) -> Route | None:
     """Convert a route. Return None if the replica does not need it, or cannot have it."""
-    try:
-        destination = ip_network(record.prefix(is_ipv6=is_ipv6))
-    except ValueError:
+    destination = try_parse(ip_network, record.prefix(is_ipv6=is_ipv6))
+    if destination is None:
         recording.note(row, "the replica does not have this unreadable route")
         return None
     kind, options = _normalise_route(record, destination, links)
@@ -361,7 +360,8 @@ def routing_steps(routing: Routing) -> Iterator[RestoreStep]:
         else:
             removals.append(route.row.step(route.command("del", "proto", "kernel")))
     steps: list[RestoreStep] = []
-    for group in sorted(groups.values(), key=_uses_gateway):  # The routes without a gateway come first.
+    # The routes without a gateway come first.
+    for group in sorted(groups.values(), key=lambda routes: any(route.gateways for route in routes)):
         steps += _group_steps(group, routing.derived)
     steps += removals
     steps += [rule.row.step(rule.delete[0]) for rule in routing.deleted_rules]
@@ -369,10 +369,6 @@ def routing_steps(routing: Routing) -> Iterator[RestoreStep]:
     # Each address family needs a process of its own. An IPv4 route can have an IPv6 gateway.
     ipv4_first = sorted(steps, key=lambda step: "-6" in step.command.argv)
     return iter(ipv4_first)
-
-
-def _uses_gateway(group: list[Route]) -> bool:
-    return any(route.gateways for route in group)
 
 
 def _group_steps(group: list[Route], derived: list[Route]) -> Iterator[RestoreStep]:
