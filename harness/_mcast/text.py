@@ -13,6 +13,11 @@ def count(number: int, word: str) -> str:
     return f"{number} {word}" if number == 1 else f"{number} {word}s"
 
 
+def one_line(text: str) -> str:
+    """Replace each run of white space with a single space."""
+    return " ".join(text.split())
+
+
 def join_names(names: Sequence[str], conjunction: str = " and ") -> str:
     """Format names as ``a, b and c``."""
     return conjunction.join(filter(None, (", ".join(names[:-1]), *names[-1:])))

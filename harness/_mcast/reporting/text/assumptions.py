@@ -9,7 +9,7 @@ from typing import Any
 lazy import yaml
 
 from _mcast.assumptions import MAX_SHOWN, Assumption, summarize
-from _mcast.text import count
+from _mcast.text import count, one_line
 from _mcast.verdict.acceptance import PLACEHOLDER, Acceptance, narrowest_entries, unaccepted, used_entries
 
 _INDENT = "    "
@@ -32,7 +32,7 @@ def block(
     The ``omitted`` assumptions cannot affect the result, and are listed only if ``show_all`` is true. Return
     an empty list if there is nothing to list.
     """
-    summary = map(_one_line, summarize(assumptions, limit=None if show_all else MAX_SHOWN))
+    summary = map(one_line, summarize(assumptions, limit=None if show_all else MAX_SHOWN))
     lines = [f"  {line}" for line in summary]
     if lines:
         lines.insert(0, heading or f"this result depends on {counted(assumptions)}:")
@@ -53,16 +53,16 @@ def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = Fa
         for name, found in affected.items():
             yield f"{name} depends on {counted(found)}:"
             lines = summarize(found, limit=None if show_all else MAX_SHOWN)
-            yield from (_INDENT + _one_line(line) for line in lines)
+            yield from (_INDENT + one_line(line) for line in lines)
     elif affected:
         yield f"{len(affected)} of {len(results)} results depend on assumptions:"
         most_frequent_first = (assumption for assumption, _ in frequency.most_common())
-        yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first))
+        yield from (_INDENT + one_line(line) for line in summarize(most_frequent_first))
 
 
 def counterexample_lines(counterexamples: Iterable[Assumption]) -> list[str]:
     """Return one line for each finding that withholds a pass."""
-    return [f"counterexample ({item.code}): {_one_line(str(item))}" for item in counterexamples]
+    return [f"counterexample ({item.code}): {one_line(str(item))}" for item in counterexamples]
 
 
 def accept_hint(assumptions: Iterable[Assumption], written: Iterable[Acceptance] = ()) -> list[str]:
@@ -93,7 +93,3 @@ def format_accept_entries(assumptions: Iterable[Assumption]) -> list[str]:
 def from_data(data: Iterable[Mapping[str, Any]]) -> tuple[Assumption, ...]:
     """Restore assumptions from their plain-data form, which may come from another process."""
     return tuple(map(Assumption.from_data, data))
-
-
-def _one_line(text: str) -> str:
-    return " ".join(text.split())

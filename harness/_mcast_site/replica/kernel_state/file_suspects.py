@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import chain
 
 from _mcast.config.rule_files import count_open_braces
+from _mcast.text import one_line
 from _mcast_site.ingest.bundles import Member
 from _mcast_site.model.firewall import block_range
 from .daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED, find_source, link_names, resolve_name
@@ -373,7 +374,7 @@ def _missing_settings(
     lines = document.split("\n")
     index = settings[section].indexes[0] if section else len(lines) - 1
     texts = list(peers_by_text)
-    listed = "; ".join(map(_condense, texts))
+    listed = "; ".join(map(one_line, texts))
     peers = peers_by_text[texts[0]]
     return _FileDifference(
         text=f"the absence of `{listed}` from {_place(section, path)} (set on {peers[0]})",
@@ -387,13 +388,13 @@ def _wrong_setting(
     path: str, section: _Key, setting: _FileSetting, peer: str, usual: _FileSetting | None
 ) -> _FileDifference:
     """Return the difference that replaces a setting with a peer's, or removes it if ``usual`` is None."""
-    old = _condense(setting.text)
+    old = one_line(setting.text)
     if usual is None:
         on_peer = "no such setting"
         action = f"remove `{old}` from {path}"
         replacement = ""
     else:
-        on_peer = f"`{_condense(usual.text)}`"
+        on_peer = f"`{one_line(usual.text)}`"
         action = f"replace `{old}` with {on_peer} in {path}"
         replacement = usual.text
     return _FileDifference(
@@ -405,7 +406,3 @@ def _wrong_setting(
 
 def _place(section: _Key, path: str) -> str:
     return f"the section {section[-1]} of {path}" if section else path
-
-
-def _condense(text: str) -> str:
-    return " ".join(text.split())
