@@ -32,7 +32,7 @@ def needs_timer_labs(outcome: Outcome) -> bool:
     plan = outcome.plan
     if outcome.status is not Status.PASSED or outcome.counterexamples:
         return False
-    return outcome.has_silent_lacp or (may_time_out(plan) and _checks_programs(plan))
+    return outcome.has_silent_lacp or (may_time_out(plan) and _exceeds_model(plan))
 
 
 def with_timer_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs, run: RunLab) -> Outcome:
@@ -61,12 +61,12 @@ def with_timer_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs, 
     return _with_labs(outcome, others, run)
 
 
-def _checks_programs(plan: Plan) -> bool:
-    return any(isinstance(item, LAB_EXPECTATIONS) for item in plan.expectations)
+def _exceeds_model(plan: Plan) -> bool:
+    return bool(plan.live_ports) or any(isinstance(item, LAB_EXPECTATIONS) for item in plan.expectations)
 
 
 def _plan_replays(variations: Variations) -> dict[BondCase, Plan]:
-    if not _checks_programs(variations.plan):
+    if not _exceeds_model(variations.plan):
         return {}
     cases = islice(plan_cases(variations, lacp_cases(variations)), _MAX_REPLAYS)
     return {case: replace(varied, replays_bonds=True) for case, varied in cases}

@@ -291,3 +291,17 @@ def test_native_spanning_tree_opens_the_alternate_port(tmp_path, switch, blocked
         record.state for record in records if isinstance(record, PortState) and record.port == "sw2:p6"
     ]
     assert alternate == ["blocking", "forwarding"]
+
+
+@pytest.mark.parametrize(("until_s", "causes"), [(4.8, ["lacp-timer"]), (3.8, [])])
+def test_lacp_timers_of_a_described_bond_are_reviewed_beside_a_hosts_own_vlans(tmp_path, until_s, causes):
+    outage = {"from": "2.2s", "until": f"{until_s}s", "result": "none"}
+    content = scenario(
+        timeline=[{"at": "2s", "silence": {"between": ["a.eno2", "sw1"]}}],
+        expect=[{"deliver": "first", "by": "unicast", "senders": "a", **outage}],
+    )
+    bond = {"mode": "802.3ad", "lacp_rate": "fast", "on": ["sw1.10", "sw1.10"]}
+    content["network"]["nodes"]["a"] = {"address": "10.0.10.2/24", "bond": bond}
+    outcome = run(tmp_path, content)
+    assert outcome.status.value == "passed"
+    assert [item.parameter("cause") for item in outcome.counterexamples] == causes

@@ -70,12 +70,14 @@ def _linux_state(plan: Plan) -> Iterator[str]:
             "mcast run --backend virtual --allow-programs"
         )
         return
-    if not plan.linux_hosts:
-        return
     if others := [name for name in plan.linux_hosts if not router_firewalls.is_simulated(plan, name)]:
         names = format_names(others)
         yield f'the model cannot evaluate the "linux" commands and files of {names}; {_USE_LAB}'
         return
+    ports = {(vlan.switch, vlan.port) for port in plan.live_ports_ever for vlan in port.vlans}
+    is_filtered = any(switch.filters for switch in plan.switches_ever)
+    if ports and (is_filtered or ports - {(host.switch, host.port) for host in plan.hosts}):
+        yield f'the model cannot evaluate the VLANs and filters of a port to a "linux" host; {_USE_LAB}'
     for router in plan.linux_hosts:
         for problem in router_firewalls.find_problems(plan, router):
             yield f"{router}: the model {problem}; {_USE_LAB}"

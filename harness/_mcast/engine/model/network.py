@@ -225,7 +225,7 @@ class Network:
             self.flows.update_simulation_modes()
 
     def reconfigure(self, switches: Sequence[PlanSwitch], live_ports: Sequence[LivePort]) -> None:
-        """Replace the MTUs and filters of all switches. ``refusals`` rejects a plan with live ports."""
+        """Replace the MTUs and filters of all switches. A live port acts as an ordinary port."""
         del live_ports
         self._plan = replace(self._plan, switches=tuple(switches))
         self._configure_steps += 1

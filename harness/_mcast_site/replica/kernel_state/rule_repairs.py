@@ -9,7 +9,7 @@ from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.protocols.firewall.conditions import Field
 from _mcast.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
-from _mcast.net.protocols.firewall.rules import UnmodelledEffect
+from _mcast.net.protocols.firewall.rules import FIRST_HOOKS, UnmodelledEffect
 from _mcast.net.wire import ipv6
 from _mcast_site.model.firewall import RuleLine, reaching_hooks
 from _mcast_site.model.openings import (
@@ -29,7 +29,6 @@ _VERSIONS = {"ip": {4}, "ip6": {6}, "arp": {4}}
 _IPTABLES = {"ip": "iptables-nft", "ip6": "ip6tables-nft"}
 _TABLES = frozenset({"filter", "nat", "mangle", "raw", "security"})
 _STALE_NAT = "delete the translated connections with `conntrack -D -p udp`, because they outlive the rule"
-_NOTRACK_HOOKS = ("prerouting", "output")
 
 
 class _TrafficKind(Enum):
@@ -161,7 +160,7 @@ def _notrack_with_nft(culprit: BlockingRule, paths: Sequence[Path]) -> DeviceCha
     """Return the change that adds notrack rules in a separate table, which can be deleted as a whole."""
     table = ("inet", NOTRACK_TABLE)
     commands = [command("nft", "add", "table", *table)]
-    for hook in _NOTRACK_HOOKS:
+    for hook in FIRST_HOOKS:
         definition = f"{{ type filter hook {hook} priority raw; }}"
         commands.append(command("nft", "add", "chain", *table, hook, definition))
         matches = _raw_exemption(culprit, hook, paths).matches
@@ -173,7 +172,7 @@ def _notrack_with_xtables(culprit: BlockingRule, paths: Sequence[Path]) -> Devic
     """Return the change that inserts notrack rules at the top of the chains of the raw table."""
     commands = []
     undo = []
-    for hook in _NOTRACK_HOOKS:
+    for hook in FIRST_HOOKS:
         exemption = _raw_exemption(culprit, hook, paths)
         for match in exemption.matches:
             words = (*match.split(), "-j", "CT", "--notrack")

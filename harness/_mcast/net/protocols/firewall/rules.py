@@ -17,7 +17,7 @@ from .packet import ICMP, ICMPV6, IGMP, INTERFACE, UDP, Direction
 
 CONNTRACK_PRIORITY = -200
 """The hook priority of connection tracking (NF_IP_PRI_CONNTRACK)."""
-_FIRST_HOOKS = ("prerouting", "output")
+FIRST_HOOKS = ("prerouting", "output")
 MAX_RULES = 200_000
 """Maximum number of rules evaluated per packet. Repeated jumps between chains can take exponential time."""
 HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
@@ -207,7 +207,7 @@ class Chain:
     @property
     def precedes_conntrack(self) -> bool:
         """Whether this base chain runs before connection tracking, and therefore sees no connection state."""
-        return self.hook in _FIRST_HOOKS and self.priority <= CONNTRACK_PRIORITY
+        return self.hook in FIRST_HOOKS and self.priority <= CONNTRACK_PRIORITY
 
     @property
     def policy(self) -> FirewallRule:
