@@ -53,7 +53,7 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_late_forwarding(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
-    yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", "give them equal settings")
+    yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", "start one of them later")
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
     yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
 
@@ -79,6 +79,7 @@ def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
     """Yield a variation for each querier whose first query differs from that of a simultaneous querier.
 
     Hosts answer the first query in its version, and a Linux bridge floods for its max response time.
+    A host's querier yields to a bridge only if it has started before the bridge's first query arrives.
     """
     for dialect in Dialect:
         started = {}
@@ -86,9 +87,13 @@ def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
             querier = host.querier.get(dialect)
             if querier is not None and querier.on and not querier.config.start_delay_s:
                 started[host.name] = querier.config
-        if len({(config.version, config.max_response_s) for config in started.values()}) > 1:
-            for name in started:
-                yield f"if {name} starts just after the other queriers", replace(plan, late_querier=name)
+        are_unlike = len({(config.version, config.max_response_s) for config in started.values()}) > 1
+        names = list(started) if are_unlike else []
+        for name, config in snooping_configurations(plan):
+            if started and config.dialect is dialect and config.is_linux_bridge and config.querier:
+                names.append(name)
+        for name in dict.fromkeys(names):
+            yield f"if {name} starts just after the other queriers", replace(plan, late_querier=name)
 
 
 def _with_send_jitter(history: History) -> Iterator[tuple[str, Plan]]:

@@ -166,6 +166,19 @@ def test_loss_that_needs_one_order_of_the_first_queries_is_withheld():
     assert found == {"querier-order"}
 
 
+@pytest.mark.parametrize(("from_s", "causes"), [(170, {"querier-order"}), (270, set())])
+def test_delivery_that_needs_a_router_to_miss_the_only_query_of_a_bridge_is_withheld(from_s, causes):
+    """In the kernel, r1 receives that query, and waits for 255 s before it queries again."""
+    network = (
+        "switches: {br1: {profile: linux-bridge, querier: {address: 10.77.0.1}}, desk: {profile: class-c}}, "
+        "routers: {r1: {on: desk, querier: on}}, nodes: {src: {on: br1}, rx: {on: desk}}, "
+        "links: [[br1, desk]]"
+    )
+    steps = "{at: 5s, stop_querier: br1}, {at: 148s, restart_switch: desk}"
+    expect = f"{{deliver: feed, from: {from_s}s, result: all}}"
+    assert causes_of_counterexamples(network, "group: 239.1.1.1", steps, expect) == causes
+
+
 @pytest.mark.parametrize(
     ("topology", "timeline", "from_s", "causes"),
     [

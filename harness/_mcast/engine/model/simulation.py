@@ -178,7 +178,7 @@ class Simulation:
                 events.run_until(events.now)
             for switch in vlans:
                 self.network.switches[switch.name].start()
-            if asks_late:
+            if asks_late and vlans[0].name != self._plan.late_querier:
                 events.run_until(events.now)
 
     def _join_own_groups(self) -> None:

@@ -3,7 +3,6 @@
 import pickle
 import select
 import socket
-import struct
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -20,9 +19,8 @@ from . import backends
 from .detach import outlive_parent
 from .folder import LOG
 from .pool import grace_period_s
-from .workers import Worker, check_host
+from .workers import MESSAGE_HEADER, Worker, check_host
 
-_HEADER = struct.Struct("!I")
 _TEARDOWN_LIMIT_S = 20.0
 _LOG_LINES = 20
 
@@ -154,11 +152,11 @@ def _run_lab(backend: Backend, plan: Plan, options: Options, sock: socket.socket
 
 def _send(sock: socket.socket, message: object) -> None:
     data = pickle.dumps(message)
-    sock.sendall(_HEADER.pack(len(data)) + data)
+    sock.sendall(MESSAGE_HEADER.pack(len(data)) + data)
 
 
 def _receive(sock: socket.socket) -> Any:
-    (length,) = _HEADER.unpack(_read(sock, _HEADER.size))
+    (length,) = MESSAGE_HEADER.unpack(_read(sock, MESSAGE_HEADER.size))
     return pickle.loads(_read(sock, length))  # noqa: S301  the other end is our parent or our child
 
 

@@ -38,7 +38,7 @@ from .request import RunRequest
 from .session import execute_run
 
 PIDFD_HINT = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
-_HEADER = struct.Struct("!I")
+MESSAGE_HEADER = struct.Struct("!I")
 _CRASHED = 70
 """The exit status of a child process that had an internal error (EX_SOFTWARE from sysexits.h).
 
@@ -151,12 +151,12 @@ class Worker:
         while chunk := self._read():
             self._buffer += chunk
         found: list[Event] = []
-        while len(self._buffer) >= _HEADER.size:
-            (length,) = _HEADER.unpack_from(self._buffer)
-            end = _HEADER.size + length
+        while len(self._buffer) >= MESSAGE_HEADER.size:
+            (length,) = MESSAGE_HEADER.unpack_from(self._buffer)
+            end = MESSAGE_HEADER.size + length
             if len(self._buffer) < end:
                 break
-            data = io.BytesIO(self._buffer[_HEADER.size : end])
+            data = io.BytesIO(self._buffer[MESSAGE_HEADER.size : end])
             del self._buffer[:end]
             found.append(_Unpickler(data, self._plan).load())
         return found
@@ -298,7 +298,7 @@ def _send(writer: int, event: Event, plan: Plan) -> None:
     """
     body = io.BytesIO()
     _Pickler(body, plan).dump(event)
-    data = memoryview(_HEADER.pack(body.tell()) + body.getvalue())
+    data = memoryview(MESSAGE_HEADER.pack(body.tell()) + body.getvalue())
     os.set_blocking(writer, not isinstance(event, Progress))
     try:
         while data:

@@ -114,7 +114,7 @@ class ProcessTable:
 
         def find() -> set[int]:
             members = set[int]()
-            for process in _list_processes():
+            for process in sorted(set(list_processes()) - {1}):
                 if _is_member(process, inodes, members):
                     members.add(process)
             return members.difference(spared, self._descendants(whole) if whole else ())
@@ -170,10 +170,6 @@ def _signal_each(find: Callable[[], set[int]], number: int) -> None:
         # A process may have forked before it was frozen or killed. After other signals, it is allowed to.
         if number not in {signal.SIGSTOP, signal.SIGKILL}:
             return
-
-
-def _list_processes() -> list[int]:
-    return sorted(set(list_processes()) - {1})
 
 
 def _is_member(process: int, namespaces: Mapping[str, int], members: Container[int]) -> bool:
