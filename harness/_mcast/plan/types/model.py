@@ -162,7 +162,7 @@ class Plan:
     send_jitter_s: float = optional(0.0)
     """The longest random delay of a sender that has no competitor. Only the review sets it."""
     late_querier: str = optional("")
-    """The host or Linux bridge whose first query follows the other queriers' start. Only the review sets it."""
+    """The host or bridge whose first query follows the other queriers' start. Only the review sets it."""
     replays_bonds: bool = optional(False)
     """Whether a lab carries out the planned reactions of all bonds. Only the review sets it."""
     tools: tuple[PlanTool, ...] = ()
