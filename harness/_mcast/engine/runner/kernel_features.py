@@ -19,6 +19,7 @@ lazy from ..common.inspection import inspected_streams
 lazy from ..netns.linux import userns
 lazy from ..netns.linux.error_hints import hint_for_errno
 lazy from ..netns.linux.namespaces import create_namespace, inside
+lazy from ..netns.linux.tools import find_tool
 
 _MRT_INIT = 200
 _USE_VIRTUAL = "or use --backend virtual"
@@ -103,7 +104,6 @@ def try_features(features: Sequence[KernelFeature]) -> Iterator[tuple[KernelFeat
     The caller must be an isolated child process, with which the network namespace of the attempts vanishes.
     """
     from ..netns.hosts.commands import run_commands  # noqa: PLC0415  only the child loads the backend
-    from ..netns.linux.tools import find_tool  # noqa: PLC0415  only the child loads the backend
 
     with inside(create_namespace()):
         run_commands([parse_command("ip link add name v0 type veth peer name v1")])
