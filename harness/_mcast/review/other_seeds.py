@@ -1,7 +1,6 @@
 """Find a seed with which the model fails a scenario that has passed."""
 
 import math
-import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import pairwise, product
@@ -10,6 +9,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp
 from _mcast.analysis.verdicts.assumptions import Selector
 from _mcast.analysis.verdicts.model import Status, Verdict
+from _mcast.analysis.verdicts.races.random_outcomes import DEFAULT_RESPONSE_S, lossy_periods
 from _mcast.analysis.verdicts.races.report_times import delayed_updates
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.outcome import Outcome
@@ -25,7 +25,7 @@ from .continuation import queriers_of
 from .late_timers import with_late_forwarding, with_late_timers
 from .negotiations import with_other_negotiations
 from .table_limits import with_other_table_sizes
-from .variations import LAB_EXPECTATIONS
+from .variations import LAB_EXPECTATIONS, without_software
 
 MAX_SEEDS = 24
 _MIN_SEEDS = 3
@@ -36,6 +36,7 @@ _RANDOM_REGIMES = frozenset({"lossy-link", "short-outage"})
 _DECIDED_BY_KERNEL = frozenset({"bridge-timer", "older-report"})
 """The causes that describe a doubt about the model's Linux bridge, which a lab does not use."""
 _WIDEN = "widen its bound or its time window"
+_PROGRAM_START_S = 5.0
 _SEND_JITTER_S = 0.001
 """The time by which a program on an idle host can be late."""
 
@@ -73,6 +74,15 @@ def find_untried_races(lab: Outcome, history: History, predicted: Outcome | None
             cause = race.parameter("cause")
             if cause not in _DECIDED_BY_KERNEL and race not in tried.get(expectation, ()):
                 yield as_counterexample(random_outcome(lab.plan, verdict, race.reason, cause))
+
+
+def needs_other_seeds(lab: Outcome, history: History) -> bool:
+    """Return whether a lab's pass can depend on its seed, and the model cannot confirm all of that pass."""
+    if not _may_depend_on_seed(lab, history) and not any(lossy_periods(lab.plan)):
+        return False
+    plan = without_software(lab.plan)
+    is_complete = plan.expectations == lab.plan.expectations
+    return not is_complete or predict_or_interrupt(plan).outcome.status is not Status.PASSED
 
 
 def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
@@ -130,20 +140,17 @@ def _try_seeds(predicted: Outcome) -> Iterator[Assumption]:
         for passed, verdict in zip(predicted.verdicts, prediction.outcome.verdicts, strict=False):
             # A report's delay can also decide whether neighbour discovery works.
             if verdict.status in {Status.FAILED, Status.INCONCLUSIVE}:
-                yield _report(plan, seed, passed, verdict)
+                races = (item for item in passed.assumptions if item.code is AssumptionCode.RANDOM_OUTCOME)
+                yield seed_counterexample(prediction.outcome, verdict, next(races, None))
 
 
-def _report(plan: Plan, seed: int, passed: Verdict, failed: Verdict) -> Assumption:
-    reason = (
-        f"this expectation passes only by chance, and the model fails it with seed {seed} ({failed.got}); "
-        f"{_WIDEN}"
-    )
-    causes = (
-        item.parameter("cause") for item in passed.assumptions if item.code is AssumptionCode.RANDOM_OUTCOME
-    )
-    finding = random_outcome(plan, failed, reason, next(causes, "repetition"))
-    command = shlex.join(("mcast", "predict", f"{plan.file}::{plan.variant}", "--seed", str(seed)))
-    return as_counterexample(finding, seed=str(seed), reproduce=command)
+def seed_counterexample(other: Outcome, failed: Verdict, race: Assumption | None = None) -> Assumption:
+    """Return the counterexample for a pass that the run with another seed does not repeat."""
+    plan, runner = other.plan, "the model" if other.virtual else "a lab"
+    reason = f"this expectation passes only by chance, and {runner} fails it with seed {plan.seed}"
+    cause = race.parameter("cause") if race else "repetition"
+    finding = random_outcome(plan, failed, f"{reason} ({failed.got}); {_WIDEN}", cause)
+    return as_counterexample(finding, seed=str(plan.seed), reproduce=other.replay)
 
 
 def random_outcome(plan: Plan, verdict: Verdict, reason: str, cause: str) -> Assumption:
@@ -164,7 +171,8 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
     plan = predicted.plan
     if _has_random_delays(plan):
         return True
-    response_s = max((querier.max_response_s for querier in queriers_of(plan)), default=0.0)
+    unplanned_s = 0.0 if history.is_predicted else DEFAULT_RESPONSE_S  # a program can be the querier
+    response_s = max((querier.max_response_s for querier in queriers_of(plan)), default=unplanned_s)
     if plan.role == VariantRole.FAULT or not response_s:
         return False
     # Only the host that answered the last query sends a leave, so the tables may show no sign of one.
@@ -172,11 +180,17 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
     for name, config in dict.fromkeys(snooping_configurations(plan)):
         if not config.snooping:
             continue
-        if has_leave or any(item.update.at_s > 0 for item in delayed_updates(history, name, config.dialect)):
+        times_s = (item.update.at_s for item in delayed_updates(history, name, config.dialect))
+        if has_leave or any(at_s > 0 and not _follows_program_start(history, at_s) for at_s in times_s):
             return True
         if 0 < config.membership_interval_s < longest_query_gap_s(history, name) + 2 * response_s:
             return True
     return False
+
+
+def _follows_program_start(history: History, at_s: float) -> bool:
+    """Return whether a table change is probably a program's join, which the plan does not contain."""
+    return any(0 <= at_s - item.started.at_s < _PROGRAM_START_S for item in history.programs.executions)
 
 
 def _has_random_delays(plan: Plan) -> bool:

@@ -28,7 +28,7 @@ from .assess import NO_AUDIT, Audit
 from .checks import with_completed_review, with_review
 from .conclusion import conclude
 from .control_labs import ControlLabs, allows_lab_controls
-lazy from .bond_labs import needs_timer_labs, with_timer_labs
+lazy from .further_labs import needs_further_labs, with_further_labs
 
 _POLL_S = 1.0
 
@@ -136,7 +136,7 @@ class Runs:
             self._listen(event)
             if isinstance(event, PhaseEntered) and event.folder is not None and not self._is_closed:
                 self._controls.start_beside(event.key, event.folder)
-        elif not (event.outcome.review.open_controls or needs_timer_labs(event.outcome)):
+        elif not (event.outcome.review.open_controls or needs_further_labs(event.outcome)):
             self._finish(event.key, event.outcome)
         elif not self._is_closed:
             self._controls.start_after(event.key, event.outcome)
@@ -157,7 +157,7 @@ class Runs:
         run = partial(self._controls.run, key, outcome)
         outcome = with_completed_review(outcome, request.variant, run)
         start = partial(self._controls.start, key, folder=outcome.folder or request.parent)
-        return with_timer_labs(outcome, request.variant, start, run)
+        return with_further_labs(outcome, request.variant, start, run)
 
     def _compute(self, key: str, request: RunRequest) -> Outcome:
         preload(request)

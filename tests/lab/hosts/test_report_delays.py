@@ -1,5 +1,7 @@
 """A pass must not rest on the random delay of a report, even if the model cannot reproduce the lab."""
 
+import sys
+
 import pytest
 
 from _mcast.analysis.verdicts.model import Status
@@ -103,3 +105,53 @@ def test_answer_across_a_hosts_own_bond_can_follow_the_start_of_the_window(tmp_p
             for member in ("a.e1", "a.e2"):
                 lab.do(**{kind: {"from": "sw", "to": member}})
         lab.expect(deliver="feed", after=10, until=90, result="all")
+
+
+LISTENER = """\
+import socket, time
+receiver = socket.socket(type=socket.SOCK_DGRAM)
+receiver.bind(("", 5000))
+receiver.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, socket.inet_aton("239.1.1.1") + bytes(4))
+last_s = time.monotonic()
+while receiver.recv(2000):
+    if time.monotonic() > last_s + 2:
+        print("resumed", flush=True)
+    last_s = time.monotonic()
+"""
+PROGRAM = """\
+scenario: A program receives its group again after the answer to a query
+duration: 45s
+network:
+  switches:
+    sw: {{profile: linux-bridge, snooping: on, querier: {{version: 2, max_response: 10s}}}}
+  nodes: {{a: {{on: sw}}, b: {{on: sw}}, c: {{on: sw}}}}
+traffic: {{feed: {{group: 239.1.1.1, port: 5000, senders: b, receivers: c, rate: 10/s}}}}
+programs: {{listener: {{on: a, run: [{python}, listener.py]}}}}
+timeline: [{steps}]
+expect: [{expectation}]
+"""
+NAMED_REJOIN = "{at: 15s, link_down: [a, sw]}, {at: 20s, name: up, link_up: [a, sw]}"
+
+
+def run_listener(tmp_path, steps, expectation, seed=1):
+    (tmp_path / "listener.py").write_text(LISTENER)
+    file = tmp_path / "program.scenario.yaml"
+    file.write_text(PROGRAM.format(python=sys.executable, steps=steps, expectation=expectation))
+    return run_scenario(file, backend="virtual", seed=seed, folder=tmp_path, allow_programs=True)
+
+
+@pytest.mark.parametrize(("within_s", "is_withheld"), [(5, True), (11, False)])
+def test_expectation_about_a_program_must_hold_with_other_seeds(tmp_path, within_s, is_withheld):
+    expectation = f"{{prints: listener, line: resumed, after: up, within: {within_s}s}}"
+    outcomes = (run_listener(tmp_path, NAMED_REJOIN, expectation, seed) for seed in range(1, 20))
+    outcome = next(item for item in outcomes if item.status is Status.PASSED)
+    assert bool(outcome.counterexamples) is is_withheld
+    for item in outcome.counterexamples:
+        assert f"--seed {item.parameter('seed')} " in item.parameter("reproduce")
+
+
+def test_join_of_a_starting_program_needs_no_further_labs(tmp_path):
+    steps = "{at: 33s, restart_program: listener}"
+    outcome = run_listener(tmp_path, steps, "{never_prints: listener, line: resumed}")
+    assert (outcome.status, outcome.counterexamples) == (Status.PASSED, ())
+    assert not (outcome.folder / "controls").exists()

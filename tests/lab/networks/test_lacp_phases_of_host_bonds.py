@@ -6,7 +6,7 @@ import pytest
 
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.findings import Review
-from _mcast.review.bond_labs import needs_timer_labs
+from _mcast.review.further_labs import needs_further_labs
 from multicast_harness import LabFailure, open_lab, run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
@@ -271,4 +271,4 @@ def test_direct_cable_without_lacp_needs_no_further_labs(tmp_path):
     file = write_direct(tmp_path, "mode active-backup", step, "{deliver: feed, from: 6s, result: none}")
     outcome = run_scenario(file, backend="virtual", folder=tmp_path)
     assert outcome.status is Status.PASSED
-    assert not needs_timer_labs(replace(outcome, review=Review()))
+    assert not needs_further_labs(replace(outcome, review=Review()))

@@ -6,14 +6,15 @@ from pathlib import Path
 import pytest
 
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.observations.model import Started, TableUpdate
+from _mcast.analysis.observations.model import Igmp, Started, TableUpdate
 from _mcast.analysis.verdicts.model import Status
 from _mcast.engine.runner.predict import predict
 from _mcast.net.protocols.causes import CauseKind, TableChangeCause
 from _mcast.plan.build import build_variants
 from _mcast.review.other_runs import with_failing_run
-from _mcast.review.other_seeds import find_untried_races
+from _mcast.review.other_seeds import find_untried_races, needs_other_seeds
 from _mcast.review.variations import Variations
+from support.tables import row
 
 SCENARIO = """\
 scenario: A Linux bridge learns a member again
@@ -32,8 +33,8 @@ OUTAGE_DURING_DELAY = "{at: 100s, link_down: [n2, sw]}, {at: 100.1s, link_up: [n
 REJOIN = "{at: 50s, leave: {node: n2, stream: feed}}, {at: 101s, join: {node: n2, stream: feed}}"
 
 
-def planned(steps, window, seed=1):
-    text = SCENARIO.format(steps=steps, window=window, seed=seed)
+def planned(steps, window, seed=1, scenario=SCENARIO):
+    text = scenario.format(steps=steps, window=window, seed=seed)
     ((variant, plan),) = build_variants(Path("case.scenario.yaml"), text=text)
     return variant, plan
 
@@ -47,9 +48,9 @@ def as_recorded_by_a_lab(record):
     return record
 
 
-def passing_lab(steps, window):
+def passing_lab(steps, window, scenario=SCENARIO):
     """Return the first passing run of the model, in the form that a lab would record it."""
-    runs = (predict(planned(steps, window, seed)[1]) for seed in range(1, 20))
+    runs = (predict(planned(steps, window, seed, scenario)[1]) for seed in range(1, 20))
     run = next(item for item in runs if item.outcome.status is Status.PASSED)
     verdicts = tuple(replace(verdict, assumptions=()) for verdict in run.outcome.verdicts)
     lab = replace(run.outcome, backend="virtual", virtual=False, verdicts=verdicts)
@@ -70,6 +71,65 @@ def passing_lab(steps, window):
 def test_window_must_begin_after_the_latest_possible_report(steps, window, causes):
     lab, history, _ = passing_lab(steps, window)
     assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == causes
+
+
+TWO_MEMBERS = SCENARIO.replace("n2: {{on: sw}}", "n2: {{on: sw}}, n3: {{on: sw}}").replace(
+    "receivers: n2", "receivers: [n2, n3]"
+)
+RECORDS = TWO_MEMBERS.replace("version: 2", "version: 3")
+RELAYING = TWO_MEMBERS.replace("linux-bridge", "class-c, relay_reports_to: all")
+RESTART = "{at: 50s, restart_switch: sw}"
+
+
+@pytest.mark.parametrize(
+    ("scenario", "steps", "window", "is_suppressed"),
+    [
+        row("the bridge floods the first answers", TWO_MEMBERS, RESTART, "to: n2, from: 150s", True),
+        row("the next query repairs the table", TWO_MEMBERS, RESTART, "to: n2, from: 211s", False),
+        row("the window ends before the query", TWO_MEMBERS, RESTART, "to: n2, until: 99s", False),
+        row("the bridge already has a querier", TWO_MEMBERS, OUTAGE, "from: 111s", False),
+        row("the group has one member", SCENARIO, RESTART, "from: 150s", False),
+        row("IGMPv3 has no suppression", RECORDS, RESTART, "from: 150s", False),
+        row("the switch always relays reports", RELAYING, OUTAGE, "from: 211s", True),
+    ],
+)
+def test_possible_suppression_withholds_a_run_in_which_the_member_answered(
+    scenario, steps, window, is_suppressed
+):
+    lab, history, _ = passing_lab(steps, window, scenario)
+    causes = [item.parameter("cause") for item in find_untried_races(lab, history, None)]
+    assert causes == (["suppression"] if is_suppressed else [])
+
+
+def test_report_for_several_groups_is_an_answer_too():
+    second_stream = "receivers: n2}}, other: {{group: 239.2.2.2, senders: n1, receivers: n2}}"
+    scenario = SCENARIO.replace("version: 2", "version: 3").replace("receivers: n2}}", second_stream)
+    lab, history, _ = passing_lab(OUTAGE, "from: 109s", scenario)
+    assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == ["response-time"]
+
+
+def test_answer_to_an_unrecorded_query_on_a_returned_link_is_delayed():
+    scenario = SCENARIO.replace("linux-bridge", "linux-bridge, querier: on, fast_leave: on")
+    scenario = "".join(line for line in scenario.splitlines(keepends=True) if "routers" not in line)
+    steps = f"{OUTAGE}, {{at: 75s, forge: {{node: n2, leave: {{group: 239.1.1.1}}}}}}"
+    lab, _, _ = passing_lab(steps, "from: 100s", scenario)
+    records = map(as_recorded_by_a_lab, predict(lab.plan).records)
+    recorded = (item for item in records if not (isinstance(item, Igmp) and item.sent and item.at_s >= 60))
+    races = find_untried_races(lab, History(recorded, lab.plan), None)
+    assert [item.parameter("cause") for item in races] == ["response-time"]
+
+
+@pytest.mark.parametrize(
+    ("steps", "window", "is_needed"),
+    [
+        row("the model confirms the pass", OUTAGE, "from: 111s", False),
+        row("only the lab passes", OUTAGE, "from: 61s", True),
+        row("no report has changed the table", "", "from: 61s", False),
+    ],
+)
+def test_further_labs_run_only_for_a_delay_that_the_model_cannot_vary(steps, window, is_needed):
+    lab, history, _ = passing_lab(steps, "from: 111s")
+    assert needs_other_seeds(replace(lab, plan=planned(steps, window)[1]), history) is is_needed
 
 
 def test_race_that_the_model_shows_too_is_left_to_its_seeds():

@@ -61,6 +61,8 @@ class Review:
     differences: tuple[str, ...] = ()
     outages: tuple[str, ...] = ()
     """For a fix, one line about each long outage that no expectation covers."""
+    needs_other_seeds: bool = False
+    """Whether a lab has drawn a random value that can matter, and only further labs can draw others."""
 
     @property
     def change(self) -> str:

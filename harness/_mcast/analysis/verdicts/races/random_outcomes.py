@@ -12,7 +12,6 @@ from itertools import product
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Mode, QueueLoad, TableUpdate
 from _mcast.assumptions import Assumption, AssumptionCode
-from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import Unregistered
 from _mcast.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
@@ -53,11 +52,9 @@ _LINK_CHANGES = (
     ActionKind.RESTART_NODE,
     ActionKind.TOPOLOGY_CHANGE,
 )
-_LEAVE_S = 3.0
-"""The time within which a Linux bridge removes a member that has left, with its default timers."""
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
-_DEFAULT_RESPONSE_S = 10.0
+DEFAULT_RESPONSE_S = 10.0
 _REASONS = {
     "loss": "a link drops datagrams at random, and the expectation leaves too little margin for that",
     "competing-senders": "the timing of competing senders decides which datagrams a full queue drops, and "
@@ -339,8 +336,7 @@ class RandomOutcomes:
         responses = [response for response in self._responses if response.update.group in groups]
         if not responses:
             return
-        delay_s = max((querier.max_response_s for querier in domain.queriers), default=_DEFAULT_RESPONSE_S)
-        checked_rounds = set()
+        delay_s = max((querier.max_response_s for querier in domain.queriers), default=DEFAULT_RESPONSE_S)
         for response in responses:
             update = response.update
             postponement_s = response.postponement_s(delay_s)
@@ -357,13 +353,8 @@ class RandomOutcomes:
                 continue
             if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):
                 yield "expiry-order"
-            query_round = (update.switch, update.group, latest_s)
-            if update.present and latest_s <= evaluated.until_s and query_round not in checked_rounds:
-                checked_rounds.add(query_round)
-                configs = domain.switches[update.switch].configs
-                may_suppress = any(map(_relays_reports_to_hosts, configs))
-                if may_suppress and self._lacks_member(update, max(latest_s, evaluated.from_s)):
-                    yield "suppression"
+            if evaluated.from_s < self._relearned_s(response, domain, delay_s):
+                yield "suppression"
 
     @cached_property
     def _responses(self) -> list[DelayedUpdate]:
@@ -391,17 +382,26 @@ class RandomOutcomes:
         floods = any(config.unregistered is Unregistered.FLOOD for config in configs)
         return floods and len(self._expiring_ports[update.switch, update.group]) > 1
 
-    def _lacks_member(self, learned: TableUpdate, at_s: float) -> bool:
-        """Return whether a switch has still not relearned a port that it lost without a leave."""
-        is_missing: dict[str, bool] = {}
-        leaves_s = [action.at_s for action in self._plan.actions if action.kind is ActionKind.LEAVE]
-        for event in self._history.switches.until(learned.switch, at_s):
-            if isinstance(event, TableUpdate) and event.group == learned.group:
-                has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
-                if event.cause.kind is CauseKind.READ_FROM_LINUX_BRIDGE:
-                    has_left = any(0 <= event.at_s - leave_s < _LEAVE_S for leave_s in leaves_s)
-                is_missing[event.port] = not (event.present or has_left)
-        return any(is_missing.values()) and not all(is_missing.values())
+    def _relearned_s(self, response: DelayedUpdate, domain: Domain, delay_s: float) -> float:
+        """Return the time until which the suppression of an answer can hide a member from a switch, or 0."""
+        update, report = response.update, response.report
+        if report is None or report.what == f"report v{domain.dialect.records_version}":
+            return 0.0
+        ports, starts_s = set(), []
+        for event in self._history.switches.until(update.switch, math.inf):
+            if isinstance(event, TableUpdate) and event.group == update.group:
+                ports.add(event.port)
+            elif isinstance(event, Mode) or (isinstance(event, TableUpdate) and event.table == "querier"):
+                starts_s.append(event.at_s)
+        configs = domain.switches[update.switch].configs
+        if len(ports) < 2 or not any(map(_relays_reports_to_hosts, configs)):
+            return 0.0
+        if all(config.relay_reports_to is not RelayTo.ALL for config in configs):
+            # A Linux bridge floods reports for the max response time after its start, and for a new querier.
+            for query_s in (response.earliest_s, *response.later_queries_s):
+                if all(abs(query_s - start_s) >= delay_s for start_s in starts_s):
+                    return query_s + delay_s if query_s > response.earliest_s else 0.0
+        return math.inf
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:

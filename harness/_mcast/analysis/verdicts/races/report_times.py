@@ -24,6 +24,7 @@ _REPETITION_S = {
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
 _NEGLIGIBLE_PROBABILITY = 0.001
+_TIMER_LATENESS_S = 0.5
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -36,14 +37,19 @@ class DelayedUpdate:
     update: TableUpdate
     earliest_s: float
     latest_s: float | None = None
-    restarts_s: tuple[float, ...] = ()
-    """The times of the later general queries, if each of them restarts the delay of a pending report."""
+    report: Igmp | None = None
+    later_queries_s: tuple[float, ...] = ()
     retry_s: float = 0.0
     """The time until the next query, if the entry was removed after the query, so an early report is lost."""
 
     def postponement_s(self, response_s: float) -> float:
         """Return the time by which queries within the max response time can plausibly delay the change."""
-        return _postponement_s(self.earliest_s, self.restarts_s, response_s)
+        restarts_s = self.later_queries_s if _is_mldv2_report(self.report) else ()
+        return _postponement_s(self.earliest_s, restarts_s, response_s)
+
+
+def _is_mldv2_report(event: object) -> bool:
+    return isinstance(event, Igmp) and (event.protocol, event.what) == ("mld", "report v2")
 
 
 def _postponement_s(first_s: float, restarts_s: Iterable[float], response_s: float) -> float:
@@ -58,8 +64,7 @@ def _postponement_s(first_s: float, restarts_s: Iterable[float], response_s: flo
 
 def longest_postponement_s(history: History, switch: str, response_s: float) -> float:
     """Return the longest time by which the queries at a switch can plausibly postpone an MLDv2 report."""
-    events = [event for event in history.switches.until(switch, math.inf) if isinstance(event, Igmp)]
-    if not any((event.protocol, event.what) == ("mld", "report v2") for event in events):
+    if not any(map(_is_mldv2_report, history.switches.until(switch, math.inf))):
         return 0.0
     queries_s = _general_queries_s(history, switch, Dialect.MLD)
     delays_s = (_postponement_s(at_s, queries_s[index:], response_s) for index, at_s in enumerate(queries_s))
@@ -72,7 +77,6 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
     lag_s = 0.0 if history.is_predicted else history.guard_s + 2 * REPORT_DELAY_S * history.plan.speed
     intervals_s = _membership_intervals_s(history, device, dialect)
     queries_s = _general_queries_s(history, device, dialect)
-    is_mldv2 = False
     reports: dict[tuple[str, str], Igmp] = {}
     joins: dict[tuple[str, str], Igmp] = {}
     removed_s: dict[tuple[str, str], float] = {}
@@ -83,22 +87,25 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
         if isinstance(event, Igmp):
             if (dialect, event.what) in _REPETITION_S:
                 reports[entry] = event
-                is_mldv2 = (dialect, event.what) == (Dialect.MLD, "report v2")
             continue
         is_scheduled = event.at_s <= 0 or event.at_s <= steps_s[bisect_right(steps_s, event.at_s) - 1] + lag_s
-        kind = _cause_of(event, reports.get(entry), min(intervals_s, default=0.0) - lag_s)
+        # The record of a report for several groups names none of them.
+        candidates = filter(None, (reports.get(entry), reports.get((event.port, ""))))
+        report = max(candidates, key=lambda item: item.at_s, default=None) if event.group else None
+        kind = _cause_of(event, report, min(intervals_s, default=0.0) - lag_s)
         if not event.present:
             removed_s[entry] = event.at_s
         if kind is CauseKind.MEMBER_AGED:
             yield from _expiries(event, joins.pop(entry, None), queries_s, intervals_s)
-        elif kind is CauseKind.REPORT and is_scheduled and entry in reports:
-            joins[entry] = reports[entry]
+        elif kind is CauseKind.REPORT and is_scheduled and report:
+            joins[entry] = report
         elif kind is CauseKind.REPORT and not is_scheduled and (count := bisect_right(queries_s, event.at_s)):
             query_s, later_s = queries_s[count - 1], queries_s[count:]
             was_removed = removed_s.get(entry, -math.inf) > query_s
             retry_s = min(later_s, default=math.inf) - query_s if was_removed else 0.0
-            restarts_s = later_s if is_mldv2 else ()
-            yield DelayedUpdate(update=event, earliest_s=query_s, restarts_s=restarts_s, retry_s=retry_s)
+            yield DelayedUpdate(
+                update=event, earliest_s=query_s, report=report, later_queries_s=later_s, retry_s=retry_s
+            )
 
 
 def _cause_of(update: TableUpdate, report: Igmp | None, interval_s: float) -> CauseKind:
@@ -111,15 +118,24 @@ def _cause_of(update: TableUpdate, report: Igmp | None, interval_s: float) -> Ca
 
 
 def _general_queries_s(history: History, device: str, dialect: Dialect) -> tuple[float, ...]:
-    """Return the times of the general queries. A lab does not record a bridge's query on a returning link."""
-    plan, general_query = history.plan, (dialect.value, "query", "")
-    messages = (event for event in history.switches.until(device, math.inf) if isinstance(event, Igmp))
-    times_s = [item.at_s for item in messages if (item.protocol, item.what, item.group) == general_query]
+    """Return the times of the general queries.
+
+    A lab does not record a bridge's queries on a link that has returned, so their answers stand in for them.
+    """
+    plan, events = history.plan, history.switches.until(device, math.inf)
+    messages = [event for event in events if isinstance(event, Igmp) and event.protocol == dialect.value]
+    times_s = [item.at_s for item in messages if (item.what, item.group) == ("query", "")]
     config = next((item.behaviour.get(dialect) for item in plan.switches if item.name == device), None)
     if config is not None and config.is_linux_bridge and config.querier and not history.is_predicted:
         returns = (action for action in plan.actions if action.kind is ActionKind.LINK_UP)
-        times_s += (action.at_s for action in returns if device in action.devices)
-    return tuple(sorted(times_s))
+        returns_s = [action.at_s for action in returns if device in action.devices]
+        times_s = sorted((*times_s, *returns_s))
+        for item in messages:
+            if returns_s and item.at_s > returns_s[0] and (dialect, item.what) in _REPETITION_S:
+                index = bisect_right(times_s, item.at_s)
+                if item.at_s > times_s[index - 1] + config.querier.max_response_s + _TIMER_LATENESS_S:
+                    times_s.insert(index, item.at_s)
+    return tuple(times_s)
 
 
 def _expiries(
