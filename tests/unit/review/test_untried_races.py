@@ -78,6 +78,11 @@ TWO_MEMBERS = SCENARIO.replace("n2: {{on: sw}}", "n2: {{on: sw}}, n3: {{on: sw}}
 )
 RECORDS = TWO_MEMBERS.replace("version: 2", "version: 3")
 RELAYING = TWO_MEMBERS.replace("linux-bridge", "class-c, relay_reports_to: all")
+CHAIN = (
+    TWO_MEMBERS.replace("linux-bridge}}", "linux-bridge}}, desk: {{profile: class-c}}")
+    .replace("n3: {{on: sw}}", "n3: {{on: desk}}")
+    .replace("traffic:", "  links: [[sw, desk]]\ntraffic:")
+)
 RESTART = "{at: 50s, restart_switch: sw}"
 
 
@@ -85,6 +90,7 @@ RESTART = "{at: 50s, restart_switch: sw}"
     ("scenario", "steps", "window", "is_suppressed"),
     [
         row("the bridge floods the first answers", TWO_MEMBERS, RESTART, "to: n2, from: 150s", True),
+        row("both members have answered by chance", CHAIN, RESTART, "from: 150s", True),
         row("the next query repairs the table", TWO_MEMBERS, RESTART, "to: n2, from: 211s", False),
         row("the window ends before the query", TWO_MEMBERS, RESTART, "to: n2, until: 99s", False),
         row("the bridge already has a querier", TWO_MEMBERS, OUTAGE, "from: 111s", False),
@@ -93,19 +99,18 @@ RESTART = "{at: 50s, restart_switch: sw}"
         row("the switch always relays reports", RELAYING, OUTAGE, "from: 211s", True),
     ],
 )
-def test_possible_suppression_withholds_a_run_in_which_the_member_answered(
-    scenario, steps, window, is_suppressed
-):
+def test_possible_suppression_withholds_a_lucky_run(scenario, steps, window, is_suppressed):
     lab, history, _ = passing_lab(steps, window, scenario)
     causes = [item.parameter("cause") for item in find_untried_races(lab, history, None)]
     assert causes == (["suppression"] if is_suppressed else [])
 
 
 def test_report_for_several_groups_is_an_answer_too():
-    second_stream = "receivers: n2}}, other: {{group: 239.2.2.2, senders: n1, receivers: n2}}"
-    scenario = SCENARIO.replace("version: 2", "version: 3").replace("receivers: n2}}", second_stream)
-    lab, history, _ = passing_lab(OUTAGE, "from: 109s", scenario)
-    assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == ["response-time"]
+    lab, _, _ = passing_lab(OUTAGE, "from: 109s", SCENARIO.replace("version: 2", "version: 3"))
+    records = map(as_recorded_by_a_lab, predict(lab.plan).records)
+    unnamed = (replace(item, group="") if isinstance(item, Igmp) else item for item in records)
+    races = find_untried_races(lab, History(unnamed, lab.plan), None)
+    assert [item.parameter("cause") for item in races] == ["response-time"]
 
 
 def test_answer_to_an_unrecorded_query_on_a_returned_link_is_delayed():
