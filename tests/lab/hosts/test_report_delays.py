@@ -4,6 +4,8 @@ import sys
 
 import pytest
 
+from _mcast.analysis.observations.model import Igmp
+from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
 from multicast_harness import LabFailure, open_lab, run_scenario
 
@@ -77,6 +79,15 @@ def test_python_test_with_a_program_must_allow_for_the_delay(tmp_path, idle_s):
         with pytest.raises(LabFailure, match="is unverified"):
             lab.expect(deliver="feed", after=9, until=20, result="all")
         lab.expect(deliver="feed", since=returned_s, after=11, until=20, result="all")
+
+
+def test_lab_records_the_queries_that_a_returning_link_restarts(tmp_path):
+    steps = "{at: 5s, link_down: [a, sw]}, {at: 10s, link_up: [a, sw]}"
+    file = write(tmp_path, steps, "{deliver: feed, until: 4s, result: all}")
+    records = read(run_scenario(file, backend="virtual", folder=tmp_path).folder)
+    sent = [item for item in records if isinstance(item, Igmp) and item.sent and item.protocol == "igmp"]
+    times_s = [item.at_s for item in sent if item.what == "query"]
+    assert times_s == pytest.approx([0, 5, 10, 41.25], abs=1)
 
 
 def test_join_just_after_a_query_is_not_a_delayed_answer(tmp_path):

@@ -113,15 +113,12 @@ def test_report_for_several_groups_is_an_answer_too():
     assert [item.parameter("cause") for item in races] == ["response-time"]
 
 
-def test_answer_to_an_unrecorded_query_on_a_returned_link_is_delayed():
-    scenario = SCENARIO.replace("linux-bridge", "linux-bridge, querier: on, fast_leave: on")
-    scenario = "".join(line for line in scenario.splitlines(keepends=True) if "routers" not in line)
-    steps = f"{OUTAGE}, {{at: 75s, forge: {{node: n2, leave: {{group: 239.1.1.1}}}}}}"
-    lab, _, _ = passing_lab(steps, "from: 100s", scenario)
-    records = map(as_recorded_by_a_lab, predict(lab.plan).records)
-    recorded = (item for item in records if not (isinstance(item, Igmp) and item.sent and item.at_s >= 60))
-    races = find_untried_races(lab, History(recorded, lab.plan), None)
-    assert [item.parameter("cause") for item in races] == ["response-time"]
+@pytest.mark.parametrize(("window", "causes"), [("from: 170s", ["response-time"]), ("from: 211s", [])])
+def test_silence_within_the_response_time_can_discard_a_later_answer(window, causes):
+    link = "{between: [n2, sw]}"
+    steps = f"{OUTAGE}, {{at: 105s, silence: {link}}}, {{at: 160s, restore: {link}}}"
+    lab, history, _ = passing_lab(steps, window)
+    assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == causes
 
 
 @pytest.mark.parametrize(

@@ -108,6 +108,19 @@ OUTGOING_CONTROL_FRAMES = _assembled(
 )
 """A BPF filter that accepts those frames of ``CONTROL_FRAMES`` that the host itself sends."""
 
+CONTROL_AND_OUTGOING_QUERIES = _assembled(
+    (
+        (_LD_W, _PACKET_TYPE),
+        (_JEQ, _PACKET_OUTGOING, "", "control"),
+        (_LD_W, 2),
+        (_JEQ, 0x5E000001, "control", ""),
+        (_JEQ, 0x00000001, "", "leave"),
+        "control",
+        *_CONTROL,
+    )
+)
+"""Like ``CONTROL_FRAMES``, but an outgoing frame must be addressed to all hosts, as a general query is."""
+
 OUTGOING_LACPDUS = _assembled(
     (
         (_LD_W, _PACKET_TYPE),

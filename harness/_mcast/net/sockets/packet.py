@@ -92,6 +92,7 @@ class Frame:
     """
     offload: bytes = b""
     """The kernel's offload header, if it was requested. It describes merged segments and open checksums."""
+    outgoing: bool = False
 
 
 def open_packet_socket(
@@ -165,7 +166,8 @@ class Tap:
             except OSError:  # ENETDOWN is raised once when a port goes down; the tap remains usable
                 continue
             vlan = int.from_bytes(stripped_tag(ancillary)) & 0xFFF
-            yield Frame(port=address[0], at_s=self._stamps.at_s(ancillary), data=data, vlan=vlan)
+            at_s, outgoing = self._stamps.at_s(ancillary), address[2] == socket.PACKET_OUTGOING
+            yield Frame(port=address[0], at_s=at_s, data=data, vlan=vlan, outgoing=outgoing)
 
     def send(self, port: str, frame: bytes) -> bool:
         """Send a frame on a port. Return False if that fails, for example because the port is down."""

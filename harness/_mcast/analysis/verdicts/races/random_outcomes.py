@@ -107,6 +107,7 @@ class RandomOutcomes:
         self._history = history
         self._plan = history.plan
         self._losses = tuple(lossy_periods(self._plan))
+        self._silences = tuple(_periods(self._plan, lambda impairment: impairment.effective_loss == 1))
         self._configurations = snooping_configurations(self._plan)
 
     def assumptions(
@@ -353,8 +354,10 @@ class RandomOutcomes:
                 continue
             if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):
                 yield "expiry-order"
-            if evaluated.from_s < self._relearned_s(response, domain, delay_s):
-                yield "suppression"
+            if update.present:
+                cause, until_s = self._lost_answers(response, domain, delay_s)
+                if evaluated.from_s < until_s:
+                    yield cause
 
     @cached_property
     def _responses(self) -> list[DelayedUpdate]:
@@ -382,26 +385,28 @@ class RandomOutcomes:
         floods = any(config.unregistered is Unregistered.FLOOD for config in configs)
         return floods and len(self._expiring_ports[update.switch, update.group]) > 1
 
-    def _relearned_s(self, response: DelayedUpdate, domain: Domain, delay_s: float) -> float:
-        """Return the time until which the suppression of an answer can hide a member from a switch, or 0."""
+    def _lost_answers(self, response: DelayedUpdate, domain: Domain, delay_s: float) -> tuple[str, float]:
+        """Return why a switch can miss the answers to a query, and the time until which it can miss them."""
         update, report = response.update, response.report
-        if report is None or report.what == f"report v{domain.dialect.records_version}":
-            return 0.0
-        ports, starts_s = set(), []
+        ports, floods = set(), []
         for event in self._history.switches.until(update.switch, math.inf):
             if isinstance(event, TableUpdate) and event.group == update.group:
                 ports.add(event.port)
             elif isinstance(event, Mode) or (isinstance(event, TableUpdate) and event.table == "querier"):
-                starts_s.append(event.at_s)
-        configs = domain.switches[update.switch].configs
-        if len(ports) < 2 or not any(map(_relays_reports_to_hosts, configs)):
-            return 0.0
-        if all(config.relay_reports_to is not RelayTo.ALL for config in configs):
-            # A Linux bridge floods reports for the max response time after its start, and for a new querier.
-            for query_s in (response.earliest_s, *response.later_queries_s):
-                if all(abs(query_s - start_s) >= delay_s for start_s in starts_s):
-                    return query_s + delay_s if query_s > response.earliest_s else 0.0
-        return math.inf
+                floods.append((event.at_s, event.at_s + delay_s))  # a Linux bridge then floods reports
+        is_older = report is not None and report.what != f"report v{domain.dialect.records_version}"
+        configs = domain.switches[update.switch].configs if is_older and len(ports) > 1 else ()
+        if any(config.relay_reports_to is RelayTo.ALL for config in configs):
+            return "suppression", math.inf
+        # A link that was silent when the answer arrived is not on its path.
+        periods = [(start, end) for _, start, end in self._silences if not start <= update.at_s < end]
+        cause = "response-time"
+        if any(config.floods_reports for config in configs):
+            cause, periods = "suppression", periods + floods
+        for query_s in (response.earliest_s, *response.later_queries_s):
+            if not any(from_s < query_s + delay_s and query_s < until_s for from_s, until_s in periods):
+                return cause, query_s + delay_s if query_s > response.earliest_s else 0.0
+        return cause, math.inf
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:

@@ -10,7 +10,6 @@ from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host import REPORT_DELAY_S
-from _mcast.plan.types.model import ActionKind
 
 _REPETITION_S = {
     (Dialect.IGMP, "report v1"): 10.0,
@@ -24,7 +23,6 @@ _REPETITION_S = {
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
 _NEGLIGIBLE_PROBABILITY = 0.001
-_TIMER_LATENESS_S = 0.5
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -118,24 +116,9 @@ def _cause_of(update: TableUpdate, report: Igmp | None, interval_s: float) -> Ca
 
 
 def _general_queries_s(history: History, device: str, dialect: Dialect) -> tuple[float, ...]:
-    """Return the times of the general queries.
-
-    A lab does not record a bridge's queries on a link that has returned, so their answers stand in for them.
-    """
-    plan, events = history.plan, history.switches.until(device, math.inf)
-    messages = [event for event in events if isinstance(event, Igmp) and event.protocol == dialect.value]
-    times_s = [item.at_s for item in messages if (item.what, item.group) == ("query", "")]
-    config = next((item.behaviour.get(dialect) for item in plan.switches if item.name == device), None)
-    if config is not None and config.is_linux_bridge and config.querier and not history.is_predicted:
-        returns = (action for action in plan.actions if action.kind is ActionKind.LINK_UP)
-        returns_s = [action.at_s for action in returns if device in action.devices]
-        times_s = sorted((*times_s, *returns_s))
-        for item in messages:
-            if returns_s and item.at_s > returns_s[0] and (dialect, item.what) in _REPETITION_S:
-                index = bisect_right(times_s, item.at_s)
-                if item.at_s > times_s[index - 1] + config.querier.max_response_s + _TIMER_LATENESS_S:
-                    times_s.insert(index, item.at_s)
-    return tuple(times_s)
+    messages = (event for event in history.switches.until(device, math.inf) if isinstance(event, Igmp))
+    queries = (item for item in messages if (item.protocol, item.what) == (dialect.value, "query"))
+    return tuple(sorted(query.at_s for query in queries))
 
 
 def _expiries(

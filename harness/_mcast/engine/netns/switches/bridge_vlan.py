@@ -23,8 +23,6 @@ from ..linux.sockets import INTERFACE_INDEX
 from ..recording.clock import Clock
 from .kernel_bridge import KernelBridge, parse_querier_state
 
-_SOURCE_MAC = slice(6, 12)
-
 
 class KernelBridgeVlan(KernelBridge):
     """Configures and monitors one VLAN of a VLAN-aware kernel bridge.
@@ -101,7 +99,7 @@ class KernelBridgeVlan(KernelBridge):
                 yield frame
             elif vlan is not None and not self._has_own_state and (found := read(frame.data)) is not None:
                 _, control = found
-                if isinstance(control.message, Query):
+                if isinstance(control.message, Query) and not frame.outgoing:
                     cause = TableChangeCause(kind=CauseKind.QUERY, address=str(control.source), vlan=vlan)
                     self._follow_query(cause, frame.at_s)
 
@@ -110,4 +108,4 @@ class KernelBridgeVlan(KernelBridge):
         bridge interface.
         """
         tag = self._vlan if self._has_own_state else 0
-        return frame.port == BRIDGE and frame.vlan == tag and frame.data[_SOURCE_MAC] == self._bridge_mac
+        return frame.port == BRIDGE and frame.vlan == tag and self._is_from_bridge(frame)

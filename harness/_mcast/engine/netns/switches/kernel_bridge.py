@@ -18,7 +18,7 @@ from _mcast.net.protocols.effects import ANY_SOURCE, ForwardingMode, SnoopingTab
 from _mcast.net.protocols.intents import Intent, intents, received_entry
 from _mcast.net.protocols.port_groups import StaticGroup
 from _mcast.net.protocols.snooping_config import SnoopingConfig
-from _mcast.net.sockets.bpf import CONTROL_FRAMES
+from _mcast.net.sockets.bpf import CONTROL_AND_OUTGOING_QUERIES
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Frame, Tap
 from _mcast.net.sockets.rtnetlink import parse_attributes
@@ -38,6 +38,7 @@ from ..linux.mdb import (
     read_all_members,
     read_router_ports,
 )
+from ..linux.messages import mac_field
 from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket, NotificationsLostError
 from ..recording.clock import Clock
@@ -145,6 +146,8 @@ class KernelBridge:
         self._static: dict[StaticGroup, None] = {}
         self._queriers: dict[Dialect, Address] = {}
         self._queried_s = 0.0
+        self._sent_s = dict.fromkeys(Dialect, 0.0)
+        self._bridge_mac = mac_field(switch.mac)
         self._vlans = [self]
         """The drivers of all VLANs of the bridge, including this driver."""
         self._unplugged = {port.name for port in switch.ports if not port.up}
@@ -152,7 +155,7 @@ class KernelBridge:
         self._ports = {fabric.port_index(switch.name, port.name): port.name for port in switch.ports}
         self._interfaces = {BRIDGE, *self._ports.values()}
         with inside(fabric.switch_fd(switch.name)):
-            self._tap = Tap(program=CONTROL_FRAMES)
+            self._tap = Tap(program=CONTROL_AND_OUTGOING_QUERIES, outgoing=True)
             self._notifications = NetlinkSocket()
             self._asking = NetlinkSocket()
         self._notifications.subscribe(RTNLGRP_MDB)
@@ -407,8 +410,11 @@ class KernelBridge:
                 continue
             dialect, control = found
             seen = received_entry(frame.port, control)
-            own = frame.port == BRIDGE
-            self._journal.heard(dialect, replace(seen, port="", sent=True) if own else seen, frame.at_s)
+            own = frame.outgoing or frame.port == BRIDGE
+            if self._should_record(frame, dialect):
+                self._journal.heard(dialect, replace(seen, port="", sent=True) if own else seen, frame.at_s)
+            if frame.outgoing:
+                continue
             for intent, group in intents(control.message):
                 if intent is Intent.JOIN:
                     self._reports[group, frame.port] = self._reports.get((group, frame.port), 0) + 1
@@ -418,6 +424,21 @@ class KernelBridge:
                 )
             elif self._lacks_entries(control.message, frame.port):
                 self._schedule_overflow_check(frame.at_s)
+
+    def _should_record(self, frame: Frame, dialect: Dialect) -> bool:
+        """Omit forwarded frames, and all but one copy of each query that the bridge sends on its ports.
+
+        A link change restarts the ports' query timers, but not the timer of the bridge's own interface.
+        """
+        if not self._is_from_bridge(frame):
+            return not frame.outgoing
+        if not frame.outgoing:
+            return frame.port != BRIDGE or not self._sent_s[dialect]
+        last_s, self._sent_s[dialect] = self._sent_s[dialect], frame.at_s
+        return frame.at_s > last_s + _RECHECK_DELAY_S
+
+    def _is_from_bridge(self, frame: Frame) -> bool:
+        return frame.data[6:12] == self._bridge_mac
 
     def _lacks_entries(self, message: membership.Message, port: str) -> bool:
         """Return whether a report may need entries that the bridge has not announced."""
