@@ -18,6 +18,22 @@ def one_line(text: str) -> str:
     return " ".join(text.split())
 
 
+def truncate(text: str, length: int) -> str:
+    """Limit a text to a number of characters, including the dots that mark the omission."""
+    return text if len(text) <= length else f"{text[: length - 3]}..."
+
+
+def split_at(words: Iterable[str], separator: str) -> list[list[str]]:
+    """Split a sequence of words at each separator."""
+    parts: list[list[str]] = [[]]
+    for word in words:
+        if word == separator:
+            parts.append([])
+        else:
+            parts[-1].append(word)
+    return parts
+
+
 def join_names(names: Sequence[str], conjunction: str = " and ") -> str:
     """Format names as ``a, b and c``."""
     return conjunction.join(filter(None, (", ".join(names[:-1]), *names[-1:])))

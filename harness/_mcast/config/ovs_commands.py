@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from _mcast.text import split_at
+
 VSCTL = "ovs-vsctl"
 SEPARATOR = "--"
 
@@ -31,13 +33,7 @@ _COLUMNS = {
 
 def split_vsctl(arguments: Sequence[str]) -> list[list[str]]:
     """Split the arguments of ``ovs-vsctl`` into its commands, which ``--`` separates."""
-    commands: list[list[str]] = [[]]
-    for argument in arguments:
-        if argument == SEPARATOR:
-            commands.append([])
-        else:
-            commands[-1].append(argument)
-    return [words for words in commands if words]
+    return [words for words in split_at(arguments, SEPARATOR) if words]
 
 
 def created_bridges(arguments: Sequence[str]) -> list[str]:

@@ -36,6 +36,7 @@ _RANDOM_REGIMES = frozenset({"lossy-link", "short-outage"})
 _DECIDED_BY_KERNEL = frozenset({"bridge-timer", "older-report"})
 """The causes that describe a doubt about the model's Linux bridge, which a lab does not use."""
 _WIDEN = "widen its bound or its time window"
+_ONE_QUERIER = "use one querier, or start one of them later"
 _PROGRAM_START_S = 5.0
 _SEND_JITTER_S = 0.001
 """The time by which a program on an idle host can be late."""
@@ -54,7 +55,7 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_late_forwarding(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
-    yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", "start one of them later")
+    yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", _ONE_QUERIER)
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
     yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
 
@@ -91,6 +92,11 @@ def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
     Hosts answer the first query in its version, and a Linux bridge floods for its max response time.
     A host's querier yields to a bridge only if it has started before the bridge's first query arrives.
     """
+    configs = snooping_configurations(plan)
+    bridges = dict.fromkeys(name for name, config in configs if config.is_linux_bridge and config.querier)
+    has_return = any(action.kind is ActionKind.LINK_UP for action in plan.actions)
+    if has_return and len({plan.switch(name).chassis for name in bridges}) > 1:
+        yield "if the queries of two bridges cross when a link returns", replace(plan, queries_cross=True)
     for dialect in Dialect:
         started = {}
         for host in plan.querying_hosts:
@@ -99,10 +105,7 @@ def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
                 started[host.name] = querier.config
         are_unlike = len({(config.version, config.max_response_s) for config in started.values()}) > 1
         names = list(started) if are_unlike else []
-        for name, config in snooping_configurations(plan):
-            if started and config.dialect is dialect and config.is_linux_bridge and config.querier:
-                names.append(name)
-        for name in dict.fromkeys(names):
+        for name in (*names, *(bridges if started else ())):
             yield f"if {name} starts just after the other queriers", replace(plan, late_querier=name)
 
 

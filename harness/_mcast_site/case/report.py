@@ -10,6 +10,7 @@ from _mcast.assumptions import Assumption, AssumptionKind
 from _mcast.errors import ExitCode
 from _mcast.reporting.timeline.spans import MembershipSpan
 from _mcast.secrets import HIDDEN, redact_journal
+from _mcast.text import truncate
 from ..diagnosis.cause_types import Cause, CauseEvidence, Level
 from ..diagnosis.incidents.coinciding import find_coinciding_lines
 from ..diagnosis.incidents.tracker import HOST_RESET
@@ -168,15 +169,11 @@ def _coinciding(reading: Reading) -> Iterator[tuple[CoincidingEvent, Severity]]:
         if text and not _NOT_INFORMATIVE.search(text):
             event = CoincidingEvent(
                 device=line.device,
-                text=_shortened(text),
+                text=truncate(text, _MAX_LENGTH),
                 location=str(line.at),
                 before_onset_s=None if line.lead_s is None else round(line.lead_s, 1),
             )
             yield event, line.template.severity
-
-
-def _shortened(text: str) -> str:
-    return text if len(text) <= _MAX_LENGTH else f"{text[:_MAX_LENGTH]}..."
 
 
 def _is_near(first_s: float | None, second_s: float | None) -> bool:
@@ -234,7 +231,7 @@ class _Quoter:
         text = " ".join(self._lines[at.source, at.line].split())
         if _NOT_INFORMATIVE.search(text):
             text = ""
-        return Quote(location=str(at), text=_shortened(text))
+        return Quote(location=str(at), text=truncate(text, _MAX_LENGTH))
 
 
 def _located(evidence: CauseEvidence) -> dict[Place, Fact]:

@@ -20,6 +20,7 @@ from ..facts.logs import LogEvent
 from ..facts.names import join_names
 from ..facts.snooping import FailedQuerierHook, Snooping
 from ..health.symptom import Symptom
+from ..model.names import mentions
 from .missing_input.evidence_nodes import probed_owners
 from .presentation.content import CaseFix, CoincidingEvent
 from .reading import Reading
@@ -108,15 +109,11 @@ def _absent_nodes(reading: Reading, observed: Symptom, cause: str) -> str:
     if len(collected) < 2 or not views or observed.is_past or not all(view.members for view in views):
         return ""
     present = collected.union(*(view.members or () for view in views))
-    absent = [name for name in traffic.node_names() if name not in present and not _mentions(cause, name)]
+    absent = [name for name in traffic.node_names() if name not in present and not mentions(cause, name)]
     if not absent:
         return ""
     verbs = "is in no membership and has" if len(absent) == 1 else "are in no membership and have"
     return f" Also, {join_names(absent)} {verbs} no archive."
-
-
-def _mentions(text: str, name: str) -> bool:
-    return re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text) is not None
 
 
 def _summarize(reading: Reading, timeline: Timeline, observed: Symptom, fix: CaseFix | None) -> Summary:
@@ -327,7 +324,7 @@ def _clause(cause: Cause) -> str:
 def _located(cause: Cause) -> str:
     """Return the title of a cause, adding the affected devices that the title does not name."""
     title = _clause(cause)
-    devices = [name for name in cause.devices if not _mentions(title, name)]
+    devices = [name for name in cause.devices if not mentions(title, name)]
     if len(devices) < len(cause.devices) or not devices:
         # The title describes one site. A site with a peer is a symptom, which the title summarises.
         places = {site.switch or site.host for site in cause.sites if not site.peer}

@@ -179,6 +179,19 @@ def test_delivery_that_needs_a_router_to_miss_the_only_query_of_a_bridge_is_with
     assert causes_of_counterexamples(network, "group: 239.1.1.1", steps, expect) == causes
 
 
+@pytest.mark.parametrize(("target", "causes"), [("idle", {"querier-order"}), ("rx", set())])
+def test_flooding_that_needs_one_bridge_to_silence_the_other_is_withheld(target, causes):
+    """In the kernel, both bridges query as the link returns. br1 then knows br2 as the querier already."""
+    network = (
+        "switches: {br1: {profile: linux-bridge, querier: on}, "
+        "br2: {profile: linux-bridge, querier: {address: 10.77.254.1}}}, "
+        "nodes: {src: {on: br2}, rx: {on: br2}, idle: {on: br1}}, links: [[br1, br2]]"
+    )
+    steps = "{at: 30s, power_off: br1}, {at: 60s, power_on: br1}, {at: 200s, restart_switch: br2}"
+    expect = f"{{deliver: feed, to: {target}, from: 203s, until: 208s, result: all}}"
+    assert causes_of_counterexamples(network, "group: 239.1.1.1", steps, expect) == causes
+
+
 @pytest.mark.parametrize(
     ("topology", "timeline", "from_s", "causes"),
     [

@@ -113,6 +113,14 @@ def test_report_for_several_groups_is_an_answer_too():
     assert [item.parameter("cause") for item in races] == ["response-time"]
 
 
+@pytest.mark.parametrize(("window", "causes"), [("from: 110s", ["last-reporter"]), ("from: 240s", [])])
+def test_fast_leave_on_a_shared_port_depends_on_the_last_reporter(window, causes):
+    shared = CHAIN.replace("class-c", "unmanaged").replace("n2: {{on: sw}}", "n2: {{on: desk}}")
+    scenario = shared.replace("linux-bridge", "linux-bridge, fast_leave: on")
+    lab, history, _ = passing_lab("{at: 120s, leave: {node: n3, stream: feed}}", window, scenario)
+    assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == causes
+
+
 @pytest.mark.parametrize(("window", "causes"), [("from: 170s", ["response-time"]), ("from: 211s", [])])
 def test_silence_within_the_response_time_can_discard_a_later_answer(window, causes):
     link = "{between: [n2, sw]}"

@@ -91,6 +91,7 @@ class Network:
                     switch, events, journal(switch.name), flows.changing, flows.paths, self.hosts, vxlan
                 )
             )
+            self.switches[switch.name].queries_cross = plan.queries_cross
         for name in plan.carriers:
             self.switches[name].is_underlay = True
         SimulatedSwitch.connect_vlans(self.switches.values())

@@ -55,6 +55,7 @@ class SimulatedSwitch(SnoopingDriver):
     """
 
     records_every_report = False
+    queries_cross = False
 
     def __init__(
         self, plan: PlanSwitch, events: EventQueue, journal: Journal, changing: Changing, towards: TowardsHost
@@ -152,7 +153,11 @@ class SimulatedSwitch(SnoopingDriver):
 
     def _send(self, sends: Iterable[Send]) -> None:
         for send in sends:
-            self.ends[send.port].carry(send.frame)
+            end = self.ends[send.port]
+            if self.queries_cross and self._events.zero_s is not None and is_general_query(send.frame):
+                self._events.at(self._events.now + 1e-6, partial(end.carry, send.frame))
+            else:
+                end.carry(send.frame)
 
     def _wake(self) -> None:
         self._finish(self._tick(self._events.now))

@@ -140,7 +140,7 @@ See docs/internals/kernel-quirks.md.
 """
 _SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
-_ONE_VERSION_COMMAND = frozenset({"comware", "comware-5", "huawei"})
+ONE_VERSION_COMMAND = frozenset({"comware", "comware-5", "huawei"})
 """The platforms on which one command sets both the snooping version and the querier version."""
 
 
@@ -278,9 +278,7 @@ def factory_defaults(
         ready=ready,
         fixed=profile.fixed,
         linux_bridge=profile.data_plane is DataPlane.LINUX_BRIDGE,
-        shares_version=not _ONE_VERSION_COMMAND.isdisjoint(
-            (profile.name, profile.platform, *profile.bases())
-        ),
+        shares_version=not ONE_VERSION_COMMAND.isdisjoint((profile.name, profile.platform, *profile.bases())),
     )
 
 

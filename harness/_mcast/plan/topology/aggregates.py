@@ -42,7 +42,7 @@ _CARRIER_DETECTION_S = 0.1
 """The longest time for which an end keeps sending on a link that has lost its carrier."""
 ARP_DETECTION_INTERVALS = 3
 """The number of intervals within which the ARP monitor gives up a member that receives nothing."""
-_NEGOTIATION_S = 3.0
+NEGOTIATION_S = 3.0
 """The time from link-up until a bond that had no members forwards (2.7 to 3.1 s with Linux 6.1)."""
 _MONITOR_LAG_S = 0.001
 """The time by which a late link monitor follows the other end's, so that it misses that end's report."""
@@ -136,7 +136,7 @@ def _negotiation_time_s(aggregate: Aggregate) -> float:
     """
     bond = aggregate.written
     if bond.mode is BondMode.LACP:
-        return _NEGOTIATION_S + bond.updelay_s
+        return NEGOTIATION_S + bond.updelay_s
     interval_s = bond.mii_interval_s or bond.arp_interval
     return interval_s + _MONITOR_LAG_S if interval_s and aggregate.case.has_late_monitor else 0.0
 

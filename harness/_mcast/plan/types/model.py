@@ -163,6 +163,8 @@ class Plan:
     """The longest random delay of a sender that has no competitor. Only the review sets it."""
     late_querier: str = optional("")
     """The host or bridge whose first query follows the other queriers' start. Only the review sets it."""
+    queries_cross: bool = optional(False)
+    """Whether simultaneous queries of two switches cross on their link. Only the review sets it."""
     replays_bonds: bool = optional(False)
     """Whether a lab carries out the planned reactions of all bonds. Only the review sets it."""
     tools: tuple[PlanTool, ...] = ()

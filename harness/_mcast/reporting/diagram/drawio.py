@@ -72,15 +72,11 @@ def _fixed(line: DiagramLine, boxes: dict[str, Box]) -> Iterator[str]:
         yield f"{end}X={(x - box.x) / box.width:.3f};{end}Y={(y - box.y) / box.height:.3f};{end}Perimeter=0;"
 
 
-def _is_level(line: DiagramLine) -> bool:
-    return len({y for _, y in line.points}) == 1
-
-
 def _label_style(line: DiagramLine) -> str:
-    return "verticalAlign=bottom;" if _is_level(line) else "align=left;spacingLeft=4;"
+    return "verticalAlign=bottom;" if line.is_level else "align=left;spacingLeft=4;"
 
 
 def _label_place(line: DiagramLine) -> float:
     """Return the position of the label along the link, from -1 at the start to 1 at the end."""
     length = sum(abs(a[0] - b[0]) + abs(a[1] - b[1]) for a, b in pairwise(line.points))
-    return 0 if _is_level(line) else max(-1, 1 - 2 * _FROM_END / (length or 1))
+    return 0 if line.is_level else max(-1, 1 - 2 * _FROM_END / (length or 1))

@@ -7,7 +7,7 @@ in quoted strings, and labels also interpret HTML entities.
 from collections.abc import Iterator
 
 from _mcast.terminal import replace_unprintable
-from .model import Box, BoxKind, Diagram, DiagramLine
+from .model import Box, BoxKind, Diagram
 
 _MAX_SIDE_BY_SIDE = 20
 """The maximum number of boxes for a top-down Graphviz layout.
@@ -37,14 +37,9 @@ def _lines(picture: Diagram) -> Iterator[str]:
     for line in picture.lines:
         look = "" if line.up else ", style=dashed"
         yield f"  {_quoted(line.a)} -- {_quoted(line.b)} [label={_label(line.label)}{look}]"
-        if _is_level(line):
+        if line.is_level:
             yield f"  {{ rank=same; {_quoted(line.a)}; {_quoted(line.b)} }}"
     yield "}"
-
-
-def _is_level(line: DiagramLine) -> bool:
-    """Return whether a link is horizontal, which means that it connects adjacent boxes in one diagram row."""
-    return line.a != line.b and len({y for _, y in line.points}) == 1
 
 
 def _box_label(box: Box) -> str:

@@ -64,6 +64,11 @@ class DiagramLine:
     is_reversed: bool = False
     """Whether the label names the port of ``b`` first."""
 
+    @property
+    def is_level(self) -> bool:
+        """Whether the link is horizontal, which means that it connects adjacent boxes in one row."""
+        return self.a != self.b and len({y for _, y in self.points}) == 1
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Diagram:

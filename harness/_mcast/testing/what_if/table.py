@@ -17,7 +17,7 @@ from _mcast.reporting.text.colour import Painter
 from _mcast.scenario.file_names import scenario_stem
 from _mcast.scenario.source import to_data
 from _mcast.terminal import wrap_lines
-from _mcast.text import count
+from _mcast.text import count, truncate
 from _mcast.verdict.acceptance import subjects_of
 from .answer import Cell, Row
 from .question import Question
@@ -83,7 +83,10 @@ def text(
     lines += wrap_lines((f"  {number}: {_heading(where)}" for number, where in enumerate(columns, 1)), width)
     head = [axis.path.text for axis in answered.question.axes] + [str(n) for n in range(1, len(columns) + 1)]
     body = [
-        [_short(cell) for cell in ([value.text for value in row.setting] + _words(row, len(columns)))]
+        [
+            truncate(cell, _MAX_CELL_WIDTH)
+            for cell in ([value.text for value in row.setting] + _words(row, len(columns)))
+        ]
         for row in answered.rows
     ]
     widths = [max(map(len, column)) for column in zip(head, *body, strict=True)]
@@ -169,10 +172,6 @@ def _heading(where: Origin) -> str:
 
 def _words(row: Row, columns: int) -> list[str]:
     return [_REFUSED] * columns if row.refusal else [cell.text for cell in row.cells]
-
-
-def _short(cell: str) -> str:
-    return cell if len(cell) <= _MAX_CELL_WIDTH else f"{cell[: _MAX_CELL_WIDTH - 3].rstrip()}..."
 
 
 def _bad(row: Row, columns: int) -> list[bool]:

@@ -11,6 +11,7 @@ from functools import cached_property
 
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.secrets import redact
+from _mcast.text import one_line, truncate
 from _mcast_site.model.cabling import Cabling
 from _mcast_site.model.devices import Device
 from _mcast_site.model.names import base_name, to_scenario_name
@@ -155,8 +156,7 @@ class DraftProgress(DraftSwitches):
 
 def quote(text: str) -> str:
     """Return a configuration line without its secrets and indentation, shortened if necessary."""
-    text = " ".join(redact(text).split())
-    return text if len(text) <= MAX_QUOTED else f"{text[: MAX_QUOTED - 3]}..."
+    return truncate(one_line(redact(text)), MAX_QUOTED)
 
 
 def named_switches(configurations: Iterable[Configuration]) -> dict[str, Configuration]:

@@ -11,6 +11,7 @@ from typing import Any
 
 from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind, ranked_groups
 from _mcast.errors import ScenarioError
+from _mcast.text import truncate
 from _mcast_site.model.names import base_name, to_scenario_name
 from ..configs.base.line_coverage import LineStatus
 from ..configs.read import Configuration
@@ -78,7 +79,11 @@ def _with_bounded_assumptions(draft: Draft) -> Draft:
         assumptions = [assumption for turn in turns for assumption in turn if assumption is not None]
         omitted.update((assumption.kind, assumption.file) for assumption in assumptions[_MAX_ASSUMPTIONS:])
     kept = (
-        replace(assumption, text=_cut(assumption.text), reason=_cut(assumption.reason, 2 * _MAX_TEXT))
+        replace(
+            assumption,
+            text=truncate(assumption.text, _MAX_TEXT),
+            reason=truncate(assumption.reason, 2 * _MAX_TEXT),
+        )
         for assumption in assumptions[:_MAX_ASSUMPTIONS]
     )
     rest = (
@@ -91,10 +96,6 @@ def _with_bounded_assumptions(draft: Draft) -> Draft:
         for (kind, file), count in omitted.items()
     )
     return replace(draft, assumptions=(*kept, *rest))
-
-
-def _cut(text: str, length: int = _MAX_TEXT) -> str:
-    return text if len(text) <= length else f"{text[: length - 3]}..."
 
 
 def remove_invalid_values(
@@ -115,7 +116,7 @@ def remove_invalid_values(
             text = (
                 ""
                 if {"firewall", "forward_firewall"} & set(path)
-                else _cut(f"{path[-1]}: {format_flow(value)}")
+                else truncate(f"{path[-1]}: {format_flow(value)}", _MAX_TEXT)
             )
             file, line = locate(draft, path, configurations, text.partition(": ")[2])
             setting = ".".join(map(str, path[2:] if path[1] != "links" else path[1:]))

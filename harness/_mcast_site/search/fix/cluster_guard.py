@@ -13,13 +13,12 @@ from _mcast.analysis.verdicts.fencing import assess_cluster
 from _mcast.analysis.verdicts.model import Status
 from _mcast.analysis.verdicts.outages import STALL_S
 from _mcast.analysis.verdicts.phrases import format_length
+from _mcast.analysis.verdicts.races.cluster_races import DETECTION_TOKENS
 from _mcast.engine.batch.coordinator import Batch
 from _mcast.engine.runner.predict import Prediction
 from _mcast.plan.types.model import ExpectCluster, Plan
 from _mcast.review.clusters import clusters_of
 
-_DETECTION_TOKENS = 2.2
-"""The time that corosync needs to drop a silent node, as a multiple of the token timeout."""
 _TOLERANCE_S = 3.0
 _RANDOM_SEEDS = 3
 
@@ -110,7 +109,7 @@ def _extended(plan: Plan) -> Plan:
     running = {tool.number: tool for tool in clusters_of(plan) if tool.stop_s >= plan.duration_s}
     if not running:
         return plan
-    extra_s = STALL_S + _TOLERANCE_S + _DETECTION_TOKENS * max(tool.token_s for tool in running.values())
+    extra_s = STALL_S + _TOLERANCE_S + DETECTION_TOKENS * max(tool.token_s for tool in running.values())
     end_s = plan.duration_s + extra_s
     starts_s = (at_s for tool in running.values() for _, at_s in tool.starts)
     last_s = max((*(action.at_s for action in plan.actions), *starts_s), default=0.0)

@@ -31,7 +31,7 @@ from ..knet_recovery import CARRIER_DELAY_S, brief_returns, late_returns
 from ..model import Status, Verdict
 from .random_outcomes import HEAVY_LOSS, lossy_periods
 
-_DETECTION_TOKENS = 2.2
+DETECTION_TOKENS = 2.2
 """The token timeout plus the default consensus timeout, in token timeouts."""
 _MARGIN_TOKENS = 0.3
 """The time by which corosync's events differ from those of the built-in node, in token timeouts."""
@@ -84,7 +84,7 @@ class ClusterRaces:
         self._cluster = cluster
         self._availability = Availability(history, cluster)
         self._rings = [self._availability.rings(node) for node in cluster.hosts]
-        self._detection_s = _DETECTION_TOKENS * cluster.token_s
+        self._detection_s = DETECTION_TOKENS * cluster.token_s
         self._margin_s = _MARGIN_TOKENS * cluster.token_s
         records: list[ToolRecord] = [*history.clusters.records, *history.tools.knet.records]
         for node in cluster.hosts:

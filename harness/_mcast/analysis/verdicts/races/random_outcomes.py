@@ -133,7 +133,7 @@ class RandomOutcomes:
                 causes.append("older-report")
             if depends_on_bond_return(self._history, evaluated, domain, needs_loss=needs_loss):
                 causes.append("bond-return")
-            if isinstance(expectation, ExpectQueries) and expectation.group and _may_omit_leave(domain):
+            if _may_omit_leave(domain) and _depends_on_leave(expectation, evaluated, domain):
                 causes.append("last-reporter")
             causes += self._response_races(expectation, evaluated, domain)
         for cause in dict.fromkeys(causes):
@@ -422,6 +422,17 @@ def _may_omit_leave(domain: Domain) -> bool:
         if not switch.snoops or any(map(_relays_reports_to_hosts, switch.configs)):
             return True
     return False
+
+
+def _depends_on_leave(expectation: Expectation, evaluated: Evaluated, domain: Domain) -> bool:
+    """Return whether an expectation counts a leave's queries, or can meet the fast leave of a shared port."""
+    if isinstance(expectation, ExpectQueries):
+        return bool(expectation.group)
+    switches = domain.switches.values()
+    is_fast = any(item.fast_leave or item.fast_leave_ports for switch in switches for item in switch.configs)
+    left_s = max(action.at_s for action in domain.actions if action.kind is ActionKind.LEAVE)
+    wait_s = max((item.query_interval_s + item.max_response_s for item in domain.queriers), default=math.inf)
+    return is_fast and not all(switch.snoops for switch in switches) and evaluated.from_s < left_s + wait_s
 
 
 def _first_required_loss_s(plan: Plan, expectation: Expectation) -> float | None:

@@ -14,6 +14,7 @@ from functools import cache
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import FilterMode, SourceFilter, Unregistered
+from _mcast.net.protocols.membership import Entry
 from _mcast.net.protocols.snooping_config import PLAIN_FORWARDING, ForwardingSettings, Lookup
 from _mcast.net.protocols.storm_control import PortLimit
 from ..linux import error_hints
@@ -38,7 +39,6 @@ from ..linux.nft import (
 )
 from .forwarding import (
     LAYERS,
-    Entry,
     LayerForwarding,
     SetKey,
     SetName,

@@ -16,6 +16,7 @@ from _mcast.engine.common.base import Emit
 from _mcast.engine.common.snooping_driver import SnoopingDriver
 from _mcast.net.protocols.dialect import Dialect, is_report_or_leave
 from _mcast.net.protocols.effects import Send, SourceFilter, TableChange
+from _mcast.net.protocols.membership import Entry
 from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.net.sockets.bpf import CONTROL_FRAMES
 from _mcast.net.sockets.loop import Alarm, Loop
@@ -27,7 +28,6 @@ from ..linux.namespaces import inside
 from ..recording.clock import Clock
 from ..recording.journal import LabJournal
 from .data_plane import DataPlane
-from .forwarding import Entry
 from .mac_table import flush_switch_ports
 
 

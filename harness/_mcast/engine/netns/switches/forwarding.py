@@ -12,6 +12,7 @@ from typing import assert_never
 
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import FilterMode, SourceFilter, Unregistered
+from _mcast.net.protocols.membership import Entry
 from _mcast.net.protocols.snooping_config import PLAIN_FORWARDING, ForwardingSettings, Lookup
 from _mcast.net.protocols.storm_control import PortLimit
 from _mcast.net.wire.ethernet import MAC_LENGTH, multicast_mac
@@ -35,8 +36,6 @@ from ..linux.nft import (
     verdict,
 )
 
-Entry = tuple[Address, str]
-"""The key of a snooping table entry: the group address and the port name."""
 SetKey = tuple[str, bytes]
 """An nftables set element, identified by the set's name and the element's key."""
 

@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from _mcast.text import split_at
 from .conditions import Field
 from .names import header_condition, number_range
 from .nft_literals import MAC, NUMERIC, STRING, is_identifier
@@ -163,12 +164,7 @@ def read_elements(
     keys: Sequence[str], words: Sequence[str], interfaces: Collection[str], *, is_map: bool
 ) -> list[Element]:
     """Parse the tokens between the braces of a set or a verdict map."""
-    groups: list[list[str]] = [[]]
-    for word in words:
-        if word == ",":
-            groups.append([])
-        elif word != "\n":
-            groups[-1].append(word)
+    groups = split_at((word for word in words if word != "\n"), ",")
     if len(groups) > 1 and not groups[-1]:
         groups.pop()
     if len(keys) > 1:

@@ -28,12 +28,12 @@ def _drop_rules(purpose: Purpose) -> tuple[DiagnosisRule, ...]:
     return (
         rule(
             Weight.PROVES,
-            firewalls.certain_drops(purpose),
+            firewalls.evaluated_drops(purpose, is_certain=True),
             "the rules were evaluated for this traffic's protocol, ports and addresses",
         ),
         rule(
             Weight.FITS,
-            firewalls.possible_drops(purpose),
+            firewalls.evaluated_drops(purpose, is_certain=False),
             "the input does not show whether the rule affects this traffic",
         ),
         rule(

@@ -161,19 +161,14 @@ def _is_working(case: FactIndex, drop: Drop) -> bool:
     )
 
 
-def certain_drops(purpose: Purpose) -> Find:
-    """Return a check that finds firewalls that are certain to drop the flows with the given purpose."""
-    return lambda case: describe_drops(
-        case,
-        [drop for drop in case.derived(_drops) if drop.flow.purpose is purpose and _is_certain(case, drop)],
-    )
+def evaluated_drops(purpose: Purpose, *, is_certain: bool) -> Find:
+    """Return a check that finds firewalls that certainly, or only possibly, drop the flows of a purpose."""
 
+    def find(case: FactIndex) -> Iterator[RuleFinding | None]:
+        drops = (drop for drop in case.derived(_drops) if drop.flow.purpose is purpose)
+        return describe_drops(case, [drop for drop in drops if _is_certain(case, drop) is is_certain])
 
-def possible_drops(purpose: Purpose) -> Find:
-    """Return a check that finds firewalls that may drop the flows with the given purpose."""
-    return lambda case: describe_drops(
-        case, [d for d in case.derived(_drops) if d.flow.purpose is purpose and not _is_certain(case, d)]
-    )
+    return find
 
 
 def logged_drops(purpose: Purpose) -> Find:

@@ -6,6 +6,7 @@ configuration settles a default that the profile can only assume.
 
 from collections.abc import Mapping
 
+from _mcast.plan.settings.behaviour import ONE_VERSION_COMMAND
 from _mcast.scenario import profiles
 from _mcast_site.ingest.configs.read import PLATFORMS
 from _mcast_site.model.devices import Device, Feature, Groups, RoutedInterface, Settings, State
@@ -25,10 +26,6 @@ _SNOOPING_SETTINGS = {
 }
 _TOPOLOGY_CHANGE_SETTINGS = ("on_topology_change", "topology_change_queries")
 _ROUTER_SETTINGS = {"igmp_interval": "query_interval", "igmp_max_response": "max_response"}
-_READ_BY_VERSION = frozenset({"comware", "comware-5", "huawei"})
-"""The platforms on which the configured snooping version limits the protocol versions that the
-switch parses.
-"""
 _PROFILE_NAMES = {platform.name: platform.profile for platform in PLATFORMS if platform.profile}
 
 
@@ -49,7 +46,7 @@ def vlan_settings(
         # A router queries without snooping, but the querier of a scenario's switch runs only with snooping.
         found |= {"snooping": True, "unregistered": "flood"}
     version = device.snooping.in_vlan(vlan).settings.get("version")
-    if version is not None and device.platform in _READ_BY_VERSION:
+    if version is not None and device.platform in ONE_VERSION_COMMAND:
         found["newest_version"] = version
     querier = _querier(device, vlan)
     if querier is not None:

@@ -11,6 +11,7 @@ from _mcast.config.cluster import ClusterConfig
 from _mcast.name_matching import format_names
 from _mcast.scenario.cluster_config.editing import with_version
 from _mcast.scenario.source import duration
+from _mcast.text import split_at
 from _mcast_site.changes.needs.state import SiteState, cluster_nodes, is_same_config
 from _mcast_site.model.names import match_device_name
 from . import differences
@@ -60,21 +61,10 @@ def split_step(line: str) -> list[str]:
 
 def source_folders(words: Sequence[str]) -> Iterator[str]:
     """Yield the folders from which the parts of a step take their configurations."""
-    for part in _parts(words):
+    for part in split_at(words, "+"):
         match part:
             case [verb, *_, "from", folder] if verb.lower() == "apply":
                 yield folder
-
-
-def _parts(words: Sequence[str]) -> list[list[str]]:
-    """Split the words of a step at each "+"."""
-    parts: list[list[str]] = [[]]
-    for word in words:
-        if word == "+":
-            parts.append([])
-        else:
-            parts[-1].append(word)
-    return parts
 
 
 def _is_device_restart(part: Sequence[str]) -> bool:
@@ -129,7 +119,7 @@ class StepParser:
         text = shlex.join(words)
         if len(words) == 2 and words[0].lower() == "wait":
             return [RolloutStep(text=text, hold_s=_duration(words[1]))]
-        parts = _parts(words)
+        parts = split_at(words, "+")
         if any(_is_device_restart(part) for part in parts):
             return self._restart(parts, state)
         operations: list[Operation] = []

@@ -4,6 +4,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain
 
+from _mcast.plan.topology.aggregates import NEGOTIATION_S
 from _mcast.text import join_names
 from _mcast_site.changes.needs.state import SiteState
 from _mcast_site.changes.needs.switching import Outage, PortKey
@@ -17,8 +18,6 @@ from .switch_effects import SwitchOutages, ends_of, switch_outages
 
 LINK_RESTART_S = BRIEF_INTERRUPTION_S
 """The assumed time for which an interface that restarts is down."""
-_NEGOTIATION_S = 3.0
-"""The time that LACP needs to bring up a LAG."""
 _LINK_RECOVERY_S = 3.0
 """The time that kronosnet needs to bring a link up again."""
 
@@ -159,7 +158,7 @@ def _add_switch_outages(blocking: _Blocking, after: SiteState, outages: SwitchOu
             vlans = port.vlans if all(restarting) else frozenset()
             until_s = LINK_RESTART_S + max(near.delay_s, far.delay_s)
             if port.bundling is Bundling.LACP:
-                until_s += _NEGOTIATION_S
+                until_s += NEGOTIATION_S
             blocking.extend(port.key, vlans, until_s, f"the link of {port.title} restarts")
 
 
@@ -198,7 +197,7 @@ def negotiation_s(phase: TransientPhase, after: SiteState) -> float:
     """Return the further time that the ports need after a phase, before they forward frames."""
     for card in phase.state.outage.cards:
         if after.switching.port_of[card].bundling is Bundling.LACP:
-            return _NEGOTIATION_S
+            return NEGOTIATION_S
     return 0.0
 
 
