@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
+
 HOSTS_FILE = "/etc/hosts"
 
 
@@ -37,9 +39,7 @@ def effective_entries(lines: Iterable[str]) -> dict[tuple[str, int], HostsEntry]
     With "multi on", as on Debian, glibc sorts all addresses of a name. A loopback address then comes first.
     Otherwise, the first line is assumed, and the entry lists its ``alternatives``.
     """
-    listed: dict[tuple[str, int], list[HostsEntry]] = {}
-    for entry in parse_hosts(lines):
-        listed.setdefault((entry.name, entry.address.version), []).append(entry)
+    listed = group_by(parse_hosts(lines), lambda entry: (entry.name, entry.address.version))
     effective = {}
     for key, entries in listed.items():
         loopback = next((entry for entry in entries if entry.address.is_loopback), None)

@@ -8,7 +8,7 @@ from _mcast.secrets import HIDDEN
 from ..changes.needs.card_names import with_card_names
 from ..changes.needs.end_state.subnets import configured_nodes
 from ..changes.needs.state import SiteState, link_addresses
-from ..changes.planned.files import PlannedFiles, device_path
+from ..changes.planned.files import PlannedFiles
 from ..changes.planned.firewalls import is_firewall_file
 from ..changes.planned.network import host_network_files
 from ..diagnosis.cause_types import FaultSite
@@ -64,7 +64,7 @@ def rename_cards(files: PlannedFiles, host: str, names: Mapping[str, str]) -> No
     """Replace the former names of some cards in the network and firewall files of their host."""
     members = host_network_files(files, host)
     for member in files.of_host(host):
-        path = device_path(member)
+        path = member.device_path
         is_shared = path.startswith("/etc/pve/firewall/")  # The other nodes may still use the former names.
         if (is_firewall_file(path) or path.endswith("/keepalived.conf")) and not is_shared:
             members.append(member)

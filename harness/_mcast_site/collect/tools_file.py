@@ -11,6 +11,7 @@ from importlib.resources.abc import Traversable
 _CONTENTS = {
     "multicast_harness": ("__init__.py",),
     "_mcast": (
+        "algorithms.py",
         "assumptions.py",
         "config",
         "errors.py",

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from _mcast.algorithms import group_by
 from _mcast.net.protocols.probes.cast import AnswerCast
 from ..facts.names import join_names
 from ..facts.observation import Fact
 from ..facts.patterns import LossShape, ProbeFigures
 from ..facts.probes import NothingHeard, PeerSilent
-from ..model.algorithms import group_by
 from .cause_types import Cause
 from .diagnose import diagnose, first_finding
 from .fact_index import FactIndex, ProbePair

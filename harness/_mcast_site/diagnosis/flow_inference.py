@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from _mcast_site.facts.canonical import is_group
 from ..facts.canonical import canonical_address, is_loopback, parse_ip_address
 from ..facts.firewall import DropLogged
 from ..facts.flows import FlowSpecified, MembershipList, MulticastRoute
@@ -153,8 +154,3 @@ def _only(values: Iterable[str]) -> str:
     """Return the only non-empty value, or an empty string if there is none or if the values differ."""
     distinct = set(values) - {""}
     return distinct.pop() if len(distinct) == 1 else ""
-
-
-def is_group(text: str) -> bool:
-    """Return whether text is a multicast address."""
-    return any(address.is_multicast for address in parse_ip_address(text))

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
+from _mcast.algorithms import group_by
 from ..facts.cluster import ClusterLink, Totem, TotemLogged
 from ..facts.event_kinds import EventKind
 from ..facts.firewall import FirewallRules
@@ -21,7 +22,6 @@ from ..facts.observation import Fact
 from ..facts.probes import Pinged
 from ..facts.snooping import NoQuerier, RouterPorts, Snooping
 from ..facts.traffic import UnicastCaptured
-from ..model.algorithms import group_by
 from .cause_types import FaultSite
 from .fact_index import FactIndex
 from .findings import RuleFinding

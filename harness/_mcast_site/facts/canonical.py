@@ -12,7 +12,7 @@ from functools import cache, lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, TypeVar
 
-from _mcast.net.addresses import try_parse
+from _mcast.net.addresses import parse_network, try_parse
 
 _T = TypeVar("_T")
 
@@ -82,10 +82,20 @@ def with_canonical_addresses(value: _T) -> _T:
 
 
 @lru_cache(maxsize=4096)
+def canonical_network(text: str) -> str:
+    """Return an address or network in CIDR notation, or an empty string if the text is neither."""
+    return str(parse_network(text) or "")
+
+
 def parse_ip_address(text: str) -> tuple[IPv4Address | IPv6Address, ...]:
     """Parse text as an IP address. Return a tuple with that address, or an empty tuple if it is invalid."""
     address = try_parse(ip_address, canonical_address(text))
     return () if address is None else (address,)
+
+
+def is_group(text: str) -> bool:
+    """Return whether text is a multicast address."""
+    return any(address.is_multicast for address in parse_ip_address(text))
 
 
 def is_loopback(text: str) -> bool:

@@ -96,15 +96,9 @@ def is_suse(site: Site) -> bool:
     return False
 
 
-def path_in_tree(member: Member) -> str:
-    """Return the path of a file on its host, if its origin or its folders show it."""
-    _, folder, rest = f"/{member.name}".rpartition("/etc/")
-    return member.path or (folder + rest if folder else "")
-
-
 def _network_file(member: Member, file: InputFile, configuration: Configuration) -> HostFile:
     text = read_text(member)
-    path = path_in_tree(member)
+    path = member.device_path
     if not path and not file.output_lines and _is_one_file(text):
         path = _usual_path(member.name, text, configuration)
     interface = _first_interface(member, file.member, configuration.coverage)
@@ -141,7 +135,7 @@ def _other_files(site: Site, host: str) -> Iterator[HostFile]:
     for member in all_files(site.inputs):
         if not host or member.host != host:
             continue
-        path = path_in_tree(member)
+        path = member.device_path
         if path == HOSTS_FILE or (_OTHER_NETWORK_FILE.fullmatch(path) and has_network_settings(path, "")):
             is_ignored = path == SYSCTL_CONF and host_system(site, host).ignores(path)
             yield HostFile(path=path, name=member.name, text=read_text(member), is_ignored=is_ignored)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
 
+from _mcast.algorithms import reachable
 from _mcast.config.rule_files import count_open_braces
 from _mcast.net.protocols.firewall.conditions import Field, RangeCondition, UnknownMatch, simple_conditions
 from _mcast.net.protocols.firewall.iptables import FAMILIES
@@ -24,7 +25,6 @@ from _mcast.net.protocols.firewall.rules import (
     UnmodelledEffect,
     UnsupportedRuleError,
 )
-from .algorithms import reachable
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Generic, TypeVar
 
-from .algorithms import group_by
+from _mcast.algorithms import group_by
 from .host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
 
 BRIDGE_PORT = "bridge_slave"

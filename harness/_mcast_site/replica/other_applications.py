@@ -7,11 +7,11 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Interface, ip_address
 from itertools import permutations
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
 from _mcast.engine.netns.replica.vrrp_states import KeepalivedCheck
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.wire.membership import Address
 from ..facts.traffic import VrrpInUse
-from ..model.algorithms import group_by
 from ..model.flows import Flow
 from .application import Application
 from .kernel_state.daemon_files import KEEPALIVED

@@ -35,7 +35,8 @@ class _Mismatch:
 
 def evaluate_discovery(history: History, expectation: ExpectFound, slack_s: float = 0.0) -> Finding:
     """Check that each node discovered the expected peers, with a timing tolerance of ``slack_s``."""
-    tool = _tool(history, expectation)
+    tool = history.plan.tool(expectation.tool)
+    assert isinstance(tool, PlanDiscovery)
     wrong = tuple(_mismatches(history, expectation, tool, slack_s))
     within = f"within {phrases.format_time(expectation.within_s)}"
     expected = f"{phrases.names(expectation.hosts)} discover{'s' * (len(expectation.hosts) == 1)} "
@@ -64,13 +65,6 @@ def evaluate_discovery(history: History, expectation: ExpectFound, slack_s: floa
         only_lost=len(missing) == len(wrong),
         receivers=frozenset(tool.hosts),
     )
-
-
-def _tool(history: History, expectation: ExpectFound) -> PlanDiscovery:
-    found = history.plan.tool(expectation.tool)
-    if not isinstance(found, PlanDiscovery):
-        raise TypeError(f"the tool {found.name} does not perform node discovery")
-    return found
 
 
 def _mismatches(

@@ -1,11 +1,12 @@
 """Evaluation of how much multicast traffic reaches hosts that have not joined the group."""
 
+from _mcast.algorithms import group_by
 from _mcast.plan.types.model import ExpectLoad
 from ..observations.history import History
 from . import phrases
 from .delivery import arrived, lost
 from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data
-from .pairs import Pair, Violation, select
+from .pairs import Violation, select
 
 _ROUNDING = 1e-9
 
@@ -25,9 +26,7 @@ def evaluate_load(history: History, expectation: ExpectLoad) -> Finding:
     selection = select(history, subject, unasked=True)
     if nothing := finding_without_data(selection, subject, expected, demands=False):
         return nothing
-    hosts: dict[str, list[Pair]] = {}
-    for pair in selection.pairs:
-        hosts.setdefault(pair.receiver, []).append(pair)
+    hosts = group_by(selection.pairs, lambda pair: pair.receiver)
     violations: list[Violation] = []
     shares: dict[str, tuple[float, int, int]] = {}
     for host, pairs in hosts.items():

@@ -6,6 +6,7 @@ A link forwards only if it is configured, plugged in and powered.
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from _mcast.algorithms import group_by
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc
 from ..steps.cable_steps import LinkSteps
@@ -279,10 +280,7 @@ class ChangingLinkSteps(LinkSteps):
         return found
 
     def _set_links(self, links: Iterable[_LinkState], loc: Loc, *, up: bool) -> Iterator[Change]:
-        by_port: dict[tuple[str, str], list[_LinkState]] = {}
-        for link in links:
-            by_port.setdefault(link.port, []).append(link)
-        for vlans in by_port.values():
+        for vlans in group_by(links, lambda link: link.port).values():
             limits = map(self.in_union, self.loops.set_lanes([link.lane for link in vlans], loc, up=up))
             names = ", ".join(describe_link((link.lane,), self._union.labels) for link in vlans)
             change = Change(

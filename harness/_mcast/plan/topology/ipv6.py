@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from ipaddress import IPv6Address
 
+from _mcast.algorithms import group_by
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.ipv6 import MIN_MTU
 from _mcast.scenario.loader import LoadedVariant
@@ -193,9 +194,7 @@ def _switches(
     planned: PlannedNetwork, variant: LoadedVariant, names: Names, errors: ErrorCollector
 ) -> Iterable[tuple[str, SwitchConfiguration]]:
     layers = _settings(variant.scenario.network, names)
-    by_chassis: dict[str, list[PlanSwitch]] = {}
-    for switch in planned.switches:
-        by_chassis.setdefault(switch.chassis, []).append(switch)
+    by_chassis = group_by(planned.switches, lambda switch: switch.chassis)
     for switch in planned.switches:
         profile = variant.profiles.get(switch.profile) or load(switch.profile)
         written = layers.get(switch.name, ())

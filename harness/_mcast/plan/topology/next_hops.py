@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network
 
+from _mcast.algorithms import group_by
 from _mcast.net.wire.membership import Address
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from ..types.devices import PlanHost, PlanLink, PlanSwitch
@@ -169,10 +170,7 @@ class Routes:
 
     @cached_property
     def _interfaces(self) -> dict[str, list[PlanHost]]:
-        found: dict[str, list[PlanHost]] = {}
-        for host in self._hosts:
-            found.setdefault(host.owner, []).append(host)
-        return found
+        return group_by(self._hosts, lambda host: host.owner)
 
     @cached_property
     def _routers(self) -> list[list[PlanHost]]:

@@ -11,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast.scenario.source.duration import text as seconds
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from .actions import SPANNING_TREE_PREFIX, Action, ActionKind, PortBlock, notify_switches
@@ -99,9 +100,7 @@ class PortBlocker:
         return self._block(ends, action, since_s)
 
     def _block(self, ends: Iterable[End], cause: Action, since_s: float) -> list[Action]:
-        vlans: dict[tuple[str, str], list[End]] = defaultdict(list)
-        for end in ends:
-            vlans[self._switches[end.device].chassis, end.port].append(end)
+        vlans = group_by(ends, lambda end: (self._switches[end.device].chassis, end.port))
         is_restart = cause.kind is ActionKind.RESTART_SWITCH
         actions = []
         for (chassis, _), own in vlans.items():

@@ -9,9 +9,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
+from _mcast.algorithms import group_by
 from _mcast.plan.resolve.device_names import owner_of
 from _mcast.plan.types.disconnections import DisconnectionKind
-from _mcast.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch, Port
+from _mcast.plan.types.model import PeerKind, Plan, PlanLink, PlanSwitch, Port
 from .model import BADGE_SLOT, STATE_SLOT, STATUS_SLOT, BoxKind
 
 MAX_NODES = 400
@@ -179,10 +180,7 @@ def _vlans(numbers: Iterable[int | None]) -> str:
 
 def _hosts(plan: Plan) -> Iterator[Device]:
     """Yield the nodes and routers, each as one device that includes its interfaces and its bond."""
-    interfaces: dict[str, list[PlanHost]] = {}
-    for host in plan.hosts:
-        interfaces.setdefault(host.owner, []).append(host)
-    for name, hosts in interfaces.items():
+    for name, hosts in group_by(plan.hosts, lambda host: host.owner).items():
         is_querier = any(querier.on for host in hosts for querier in host.querier.values())
         bonds = tuple(plan.switch(host.switch).name for host in hosts if plan.switch(host.switch).is_bond)
         yield Device(

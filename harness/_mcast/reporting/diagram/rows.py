@@ -12,6 +12,7 @@ from statistics import fmean
 
 lazy import networkx
 
+from _mcast.algorithms import group_by
 from .devices import Device, Link, Network
 from .model import BoxKind
 
@@ -125,9 +126,7 @@ class _RowArranger:
             for own, other in ((cable.a, cable.b), (cable.b, cable.a)):
                 if own in places:
                     places[own].append(other)
-        groups: dict[tuple[str, ...], list[Device]] = {}
-        for device in hanging:
-            groups.setdefault(tuple(sorted(places[device.name])), []).append(device)
+        groups = group_by(hanging, lambda device: tuple(sorted(places[device.name])))
         for parents, members in groups.items():
             name = f"{' '.join(parents)} /"  # cannot clash with a device name
             members.sort(key=lambda member: member.kind is BoxKind.NODE)  # routers first

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
+from _mcast.algorithms import group_by
 from ..timeline.spans import MembershipSpan, merge_spans
 from ..timeline.summary import format_names, natural_sort_key
 
@@ -135,9 +136,7 @@ def membership_section(
     ``fenced`` holds each node that would be fenced, with the time from which its quorum no longer counts.
     """
     bands: dict[str, list[Band]] = defaultdict(list)
-    by_host: dict[str, list[MembershipSpan]] = defaultdict(list)
-    for span in spans:
-        by_host[span.host].append(span)
+    by_host = group_by(spans, lambda span: span.host)
     for host in sorted(by_host, key=natural_sort_key):
         bands[host] += _node_bands(merge_spans(by_host[host]), size, axis)
     for host, from_s in fenced:
@@ -202,9 +201,7 @@ def merge_similar(tracks: list[Track]) -> Iterator[Track]:
     if sum(track.kind == "node" for track in tracks) <= _MAX_NODE_TRACKS:
         yield from tracks
         return
-    similar: dict[object, list[Track]] = defaultdict(list)
-    for track in tracks:
-        similar[_signature(track) if track.kind == "node" else track.lane].append(track)
+    similar = group_by(tracks, lambda track: _signature(track) if track.kind == "node" else track.lane)
     for first, *others in similar.values():
         yield replace(first, others=tuple(track.title for track in others))
 

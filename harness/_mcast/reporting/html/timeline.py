@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
+from _mcast.algorithms import group_by
 from _mcast.analysis.verdicts.availability import merged
 from _mcast.analysis.verdicts.model import Reception
 from ..diagram.model import Diagram
@@ -63,10 +64,7 @@ def timeline_of(story: RunTimeline, picture: Diagram) -> Timeline:
 
 def by_stream(story: RunTimeline) -> dict[tuple[str, str], list[PairTimeline]]:
     """Return the sender-receiver pairs, grouped by stream and group address. Unicast has an empty address."""
-    found: dict[tuple[str, str], list[PairTimeline]] = defaultdict(list)
-    for pair in story.pairs:
-        found[pair.stream, "" if pair.is_unicast else pair.group].append(pair)
-    return found
+    return group_by(story.pairs, lambda pair: (pair.stream, "" if pair.is_unicast else pair.group))
 
 
 class _TrackBuilder:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast.analysis.explanation import explain
 from _mcast.analysis.explanation.changed_settings import describe_settings
 from _mcast.analysis.explanation.model import Explanation
@@ -25,7 +26,6 @@ from _mcast.net.protocols.totem.effects import GatherReason
 from _mcast.plan.relevance import depends_on_multicast
 from _mcast.plan.resolve.device_names import owner_of
 from _mcast.plan.types.model import Cast, PeerKind, Plan
-from _mcast.plan.types.network_states import ChangedSetting
 from _mcast.text import count
 from .conditions import conditions_of
 from .device_events import DeviceLogs
@@ -216,10 +216,7 @@ def _configure_events(history: History, lanes: dict[str, str]) -> Iterator[Timel
     """Yield an event for each device that an executed ``configure`` step has changed."""
     executed = history.plan.configure_steps[: len(configure_times(history))]
     for step in executed:
-        by_device: dict[str, list[ChangedSetting]] = {}
-        for setting in step.settings:
-            by_device.setdefault(setting.device, []).append(setting)
-        for device, settings in by_device.items():
+        for device, settings in group_by(step.settings, lambda setting: setting.device).items():
             lane = device if device in lanes.values() else ""
             text = f"configure {describe_settings(settings)}"
             yield TimelineEvent(at_s=step.at_s, lane=lane, kind=TimelineEventKind.STEP, text=text)

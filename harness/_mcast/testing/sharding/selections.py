@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast.errors import ExitCode
 from .partition import Shard
 from .record import Record, RunResult, Settings
@@ -22,9 +23,7 @@ def selections(records: Iterable[Record]) -> list[list[Record]]:
     Incomplete groups that overlap are combined, because their jobs were probably meant to select the same
     scenarios. The merge then reports how the selections differ.
     """
-    groups: dict[_Selected, list[Record]] = {}
-    for record in records:
-        groups.setdefault(_selected(record), []).append(record)
+    groups = group_by(records, _selected)
     complete = []
     incomplete: list[tuple[dict[str, Settings], list[Record]]] = []
     for selected, group in groups.items():
@@ -100,9 +99,7 @@ def labelled(runs: Sequence[RunResult]) -> list[RunResult]:
 
     JUnit viewers identify a test case by its name, and may hide test cases with duplicate names.
     """
-    by_name: dict[str, list[RunResult]] = {}
-    for run in runs:
-        by_name.setdefault(run.name, []).append(run)
+    by_name = group_by(runs, lambda run: run.name)
     common = {name: set.intersection(*(set(run.settings) for run in same)) for name, same in by_name.items()}
     used: Counter[tuple[str, str]] = Counter()
     found = []

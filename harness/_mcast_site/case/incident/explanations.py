@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
+from _mcast.algorithms import group_by
 from _mcast.analysis.verdicts.phrases import listed
 from _mcast.scenario.source import Data
 from _mcast.search.failures.components import Wire
@@ -11,7 +12,6 @@ from _mcast.search.failures.model import Failure, FailureKind
 from _mcast.terminal import replace_unprintable
 from _mcast_site.facts.text import format_duration
 from _mcast_site.facts.triggers import Fit, Trigger, TriggerKind
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.hypotheses import CableFaults, Hypothesis, HypothesisKind
 from _mcast_site.search.audit.returns import recovery_steps
 from ..presentation.content import IncidentFactor

@@ -10,6 +10,7 @@ from dataclasses import replace
 from enum import Enum
 from itertools import groupby
 
+from _mcast.algorithms import group_by
 from _mcast.analysis.verdicts.phrases import listed
 from _mcast.assumptions import (
     Assumption,
@@ -24,7 +25,6 @@ from _mcast.reporting.text.colour import Painter
 from _mcast.terminal import MAX_PROSE_WIDTH, wrap
 from _mcast.text import join_names
 from _mcast.verdict.exemptions import Claim, Context, can_hide_failure
-from _mcast_site.model.algorithms import group_by
 from .content import CaseCause, CaseEvent, CaseEvidence, CaseFix, CaseReport, FixAction, LineKind, Quote
 
 MAX_LINES = 45

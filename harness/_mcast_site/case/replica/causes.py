@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast.terminal import replace_unprintable
 from _mcast_site.diagnosis.cause_types import Cause, CauseEvidence, FaultSite, KnownCause, Level
 from _mcast_site.diagnosis.ranking import is_strong
@@ -10,7 +11,6 @@ from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.facts.experiments import ResetSetting
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.observation import Place
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.investigation import Investigation
 from _mcast_site.replica.kernel_state.model import DeviceChange, Suspect
 from ..attribution import changed_sites

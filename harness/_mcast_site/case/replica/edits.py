@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast_site.ingest.bundles import Member
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.changes import FilePatch, HostCommands, ManualEdit, SiteEdit
 from _mcast_site.model.patches import find_hunks
 from _mcast_site.replica.kernel_state.daemon_files import COROSYNC, HOSTS, find_source, read_daemon_files

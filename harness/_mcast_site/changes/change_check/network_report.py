@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 
+from _mcast.algorithms import group_by
 from _mcast.reporting.text.data import fencing_data
 from _mcast.scenario.source.duration import text as seconds
-from _mcast_site.model.algorithms import group_by
 from ..needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
 from .cluster_check import ClusterComparison
 from .comparison import DeliveryDifference, NetworkComparison

@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.errors import ExitCode
 from _mcast.verdict import Claim, Context, Decision, can_hide_failure, decide
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.vlan_ranges import format_vlans
 from ..needs.catalogue import QUORUM
 from ..needs.delivery import Health

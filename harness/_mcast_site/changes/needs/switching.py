@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 import networkx as nx
 
+from _mcast.algorithms import group_by
 from _mcast.config.link_rules import Segment, VlanMembership, is_lacp_mismatch, lacks_lacp_partner, segment_of
 from _mcast.config.tree_timers import MIGRATE_TIME_S
 from _mcast.net.wire.membership import Address
@@ -31,7 +32,6 @@ from _mcast_site.ingest.site_network.wiring import (
     lag_bundling,
     tagged_addresses,
 )
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import STANDARD_MTU, AclEntry, Port
 from _mcast_site.model.port_index import carried_vlans, routed_segment, switched_vlan, untagged_vlan
 from _mcast_site.model.port_trees import PortTree, longest_root_delay_s, port_tree

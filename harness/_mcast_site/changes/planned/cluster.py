@@ -14,7 +14,7 @@ from _mcast_site.model.changes import Hunk
 from _mcast_site.model.patches import apply_hunks, find_hunks
 from ..needs.cluster_versions import may_keep_version
 from ..needs.membership import incompatibility
-from .files import NoPatchError, PlannedFiles, device_path
+from .files import NoPatchError, PlannedFiles
 from .peer_files import setting_hunks
 
 _MIN_MAJORITY_SIZE = 3
@@ -74,7 +74,7 @@ def update_stale_copies(files: PlannedFiles) -> list[str]:
     Only /etc/corosync changes. A stale node cannot write /etc/pve, and receives that file when it rejoins.
     Nothing changes if only a minority has the newest file, because that file may be the mistake.
     """
-    local = [member for member in copies_of(files) if member.host and device_path(member) == _LOCAL_COPY]
+    local = [member for member in copies_of(files) if member.host and member.device_path == _LOCAL_COPY]
     versions = {member: _version(member.text()) for member in local}
     stale = [member for member in local if versions[member] < max(versions.values())]
     if not stale or 2 * len(stale) > len(local):
@@ -139,7 +139,7 @@ def raise_version(files: PlannedFiles) -> None:
     """
     copies = copies_of(files)
     changed = [member for member in copies if files.text(member) != member.text()]
-    states = [(device_path(member), member not in changed) for member in copies]
+    states = [(member.device_path, member not in changed) for member in copies]
     if not changed or (may_keep_version(states) and _are_equal(files, copies)):
         return
     highest = max(_version(member.text()) for member in copies)

@@ -22,16 +22,10 @@ class NoPatchError(Exception):
     """Raised if a change cannot be made in the files. The message completes "The fix cannot be written:"."""
 
 
-def device_path(member: Member) -> str:
-    """Return the path of a file on its device, or an empty string if the input does not show it."""
-    _, folder, rest = member.name.rpartition("/etc/")
-    return member.path or (folder + rest if folder else "")
-
-
 def is_free_of_secrets(member: Member, text: str) -> bool:
     """Return whether a version of a file has no secret, no comment, and no part that is hidden or damaged."""
     is_intact = HIDDEN not in text and "\ufffd" not in text
-    return is_intact and redact_file(device_path(member), text) == text
+    return is_intact and redact_file(member.device_path, text) == text
 
 
 def _may_have_secret(line: str) -> bool:
@@ -84,7 +78,7 @@ class PlannedFiles:
 
     def add(self, sibling: Member, path: str) -> Member:
         """Add an empty file to the host that has ``sibling``, whose path must be known."""
-        name = sibling.name.removesuffix(device_path(sibling)) + path
+        name = sibling.name.removesuffix(sibling.device_path) + path
         self._members[name] = replace(sibling, name=name).at_path(path).with_text("")
         return self._members[name]
 
@@ -110,4 +104,4 @@ class PlannedFiles:
                         "or may contain a secret"
                     )
             if hunks:
-                yield FilePatch(device=self._devices[name], file=name, path=device_path(member), hunks=hunks)
+                yield FilePatch(device=self._devices[name], file=name, path=member.device_path, hunks=hunks)

@@ -8,7 +8,7 @@ from _mcast_site.ingest.bundles.service_files import firewalld_item
 from _mcast_site.ingest.configs.linux import firewalld_names as stock
 from _mcast_site.ingest.configs.linux.firewalld_files import MAIN_FILE, ConfigFile, parse_file
 from _mcast_site.ingest.host_inputs import network_files
-from .files import NoPatchError, PlannedFiles, device_path
+from .files import NoPatchError, PlannedFiles
 from .network_settings import Argv
 
 
@@ -60,7 +60,7 @@ def _set_zone_of_profile(files: PlannedFiles, host: str, interface: str, zone: s
 
 def _add_stock_zone(files: PlannedFiles, host: str, sibling: Member, zone: str) -> Member:
     """Add the file that overrides a stock zone, with the zone's default settings."""
-    if zone not in stock.ZONES or not device_path(sibling):
+    if zone not in stock.ZONES or not sibling.device_path:
         raise NoPatchError(f"the input has no file for the firewalld zone {zone} of {host}")
     target, services = stock.ZONES[zone]
     lines = ['<?xml version="1.0" encoding="utf-8"?>']

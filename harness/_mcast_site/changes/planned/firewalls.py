@@ -18,7 +18,7 @@ from _mcast_site.ingest.rule_files import rule_files
 from _mcast_site.model.firewall import RuleLine, parse_rule_lines
 from _mcast_site.model.openings import NOTRACK_TABLE, ChainAddress, Manager, parse_insertion
 from _mcast_site.model.ufw_files import UFW_FILES, first_chain
-from .files import NoPatchError, PlannedFiles, device_path
+from .files import NoPatchError, PlannedFiles
 from .hooks import hook_rules, override_dropping_hooks
 from .network_settings import Argv
 
@@ -186,8 +186,8 @@ def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
     def is_rule_file(member: Member) -> bool:
         if member.snapshot and INCLUDED_FILE.fullmatch(member.path):
             return False  # It may be an unused example.
-        if member.command or member.snapshot or device_path(member):
-            return re.fullmatch(RULE_FILES[tool], device_path(member)) is not None
+        if member.command or member.snapshot or member.device_path:
+            return re.fullmatch(RULE_FILES[tool], member.device_path) is not None
         # A separate file counts as a rule file if it contains nothing but rules of the tool.
         file = files.site.parser.file(member)
         return any(each.tool == tool and each.lines == file.lines for each in rule_files(file))
@@ -204,7 +204,7 @@ def locate_rule(files: PlannedFiles, host: str, chain: str, running: FirewallRul
             # The kernel lists the conditions in its own order.
             has_same_match = set(rule.conditions) == set(running.conditions)
             if has_same_match and (rule.action, rule.effect) == (running.action, running.effect):
-                return f"line {line.line} of {device_path(member) or member.name}"
+                return f"line {line.line} of {member.device_path or member.name}"
     return ""
 
 
@@ -235,7 +235,7 @@ def patch_proxmox_file(files: PlannedFiles, host: str, rules: Sequence[str], pat
     elif own:
         targets = own[:1]
     else:
-        siblings = [member for member in files.of_host(host) if device_path(member)]
+        siblings = [member for member in files.of_host(host) if member.device_path]
         targets = [files.add(siblings[0], HOST_FILE)] if shared and siblings else []
     if not targets:
         raise NoPatchError("the input has no files of the Proxmox VE firewall")

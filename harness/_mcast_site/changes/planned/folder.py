@@ -32,7 +32,7 @@ from ..change_check.inputs.written_fix import (
     with_commit,
 )
 from .acceptances import intended_losses
-from .files import PlannedFiles, device_path, is_free_of_secrets
+from .files import PlannedFiles, is_free_of_secrets
 
 OPTION = "--write-fix"
 
@@ -164,7 +164,7 @@ def with_loaded_edits(site: Site, planned: Site) -> Site:
 def _added_file(site: Site, edit: FilePatch | SwitchCommands) -> Member:
     """Return an empty file for a patch that creates a file. Raises UnwritableFixError for any other edit."""
     files = PlannedFiles(site)
-    siblings = [member for member in files.of_host(edit.device) if device_path(member)]
+    siblings = [member for member in files.of_host(edit.device) if member.device_path]
     if (
         isinstance(edit, FilePatch)
         and siblings

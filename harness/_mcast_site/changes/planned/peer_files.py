@@ -10,7 +10,7 @@ from _mcast_site.ingest.bundles import Member
 from _mcast_site.ingest.bundles.service_files import firewalld_item
 from _mcast_site.model.changes import FilePatch, Hunk
 from ..needs.state import SiteState, link_addresses
-from .files import PlannedFiles, device_path
+from .files import PlannedFiles
 from .firewalls import RULE_FILES
 from .network import host_network_files
 
@@ -38,7 +38,7 @@ def peer_patches(state: SiteState, files: PlannedFiles, node: str) -> Iterator[F
         if agreed:
             choices.append(tuple(sorted(agreed)))
         for hunks in dict.fromkeys(choices):
-            yield FilePatch(device=node, file=member.name, path=device_path(member), hunks=hunks)
+            yield FilePatch(device=node, file=member.name, path=member.device_path, hunks=hunks)
 
 
 def _masked_lines(member: Member, nodes: Iterable[str]) -> list[str]:
@@ -49,7 +49,7 @@ def _masked_lines(member: Member, nodes: Iterable[str]) -> list[str]:
     names = "|".join(re.escape(node.partition(".")[0]) for node in nodes if not _ADDRESS.fullmatch(node))
     node_name = re.compile(rf"(?<![a-z\d])(?:{names})(?![a-z\d])", re.IGNORECASE)
     # A secret can span several lines, or be evident only from its section.
-    redacted = dict(enumerate(redact_file(device_path(member), member.text()).split("\n")))
+    redacted = dict(enumerate(redact_file(member.device_path, member.text()).split("\n")))
     lines = []
     for index, line in enumerate(member.text().split("\n")):
         is_private = HIDDEN in line or redacted.get(index) != line or (names and node_name.search(line))
@@ -70,10 +70,10 @@ def _comparable_files(files: PlannedFiles, node: str) -> dict[str, Member]:
     """Return the network and firewall files of a node by their paths."""
     members = list(host_network_files(files, node))
     for member in files.of_host(node):
-        is_rule_file = any(re.fullmatch(pattern, device_path(member)) for pattern in RULE_FILES.values())
+        is_rule_file = any(re.fullmatch(pattern, member.device_path) for pattern in RULE_FILES.values())
         if is_rule_file or firewalld_item(member.name):
             members.append(member)
-    return {device_path(member): member for member in members if device_path(member)}
+    return {member.device_path: member for member in members if member.device_path}
 
 
 def _address_map(state: SiteState, peer: str, node: str) -> dict[str, str]:

@@ -5,8 +5,8 @@ from dataclasses import asdict, dataclass, fields
 from functools import cached_property
 from typing import Any
 
+from _mcast.algorithms import group_by
 from _mcast_site.ingest.tickets.status import TicketLine, TicketLineStatus
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.vlan_ranges import format_ranges
 from ..change_check.blame import Culprit
 from ..change_check.listings import describe_change

@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from _mcast.algorithms import group_by
 from _mcast.analysis.verdicts import phrases
 from _mcast.analysis.verdicts.model import Status
 from _mcast.reporting.text.assumptions import block, counted
 from _mcast.reporting.text.colour import Painter
 from _mcast.scenario.source.duration import text as seconds
 from _mcast.terminal import fit_terminal, wrap
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.search.audit.impact import describe
 from _mcast_site.search.audit.model import AuditResult, AuditStatus, FailureTrial, Finding
 lazy from _mcast.reporting.html.templating import render_template

@@ -6,12 +6,12 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by, reachable
 from _mcast_site.facts.event_kinds import EventKind
 from _mcast_site.facts.hosts import Interface
 from _mcast_site.facts.log_context import LogContext
 from _mcast_site.facts.logs import NodeLog
 from _mcast_site.facts.observation import Fact
-from _mcast_site.model.algorithms import group_by, reachable
 from ..traffic import Traffic
 from .alarms import select_alarming
 from .current_state import is_whole_now, without_past_incidents

@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast_site.ingest.tickets.routeros import (
     BONDS,
     BRIDGE_PORTS,
@@ -14,7 +15,6 @@ from _mcast_site.ingest.tickets.routeros import (
     listed,
     vlan_ids,
 )
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.vlan_ranges import format_ranges
 
 BRIDGES = "interface bridge"

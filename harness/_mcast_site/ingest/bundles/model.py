@@ -67,6 +67,12 @@ class Member:
     """The permission bits, if the folder or the archive records them."""
 
     @property
+    def device_path(self) -> str:
+        """The path of the file on its device, if its origin or its folders show it."""
+        _, folder, rest = f"/{self.name}".rpartition("/etc/")
+        return self.path or (folder + rest if folder else "")
+
+    @property
     def collected_at(self) -> datetime | None:
         """Return the time at which the content was collected, or None if it is unknown."""
         return self.snapshot.collected_at if self.snapshot else None

@@ -2,8 +2,8 @@
 
 from dataclasses import asdict, fields
 
+from _mcast.algorithms import group_by
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, Ring
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import (
     Bridge,
     Device,

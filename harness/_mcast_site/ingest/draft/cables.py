@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from _mcast_site.model.algorithms import group_by
+from _mcast.algorithms import group_by
 from _mcast_site.model.cabling import Cabling, SwitchLinkEnd
 from _mcast_site.model.names import find_port
 from _mcast_site.model.port_index import PortIndex, member_vlans, untagged_vlan

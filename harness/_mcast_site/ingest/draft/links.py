@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from _mcast_site.model.algorithms import group_by
+from _mcast.algorithms import group_by
 from _mcast_site.model.cabling import Cabling, SwitchLinkEnd
 from _mcast_site.model.devices import Device
 from _mcast_site.model.port_vlans import carries

@@ -5,6 +5,7 @@ from dataclasses import replace
 from functools import lru_cache, partial
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.config.cluster import ClusterConfig, Transport
 from _mcast.net.protocols.firewall.packet import OwnAddress
@@ -12,7 +13,6 @@ from _mcast.net.protocols.firewall.packet_state import IpSet
 from _mcast.net.protocols.firewall.pasted import iptables_tables, parse_rules
 from _mcast.net.protocols.firewall.rules import UnsupportedRuleError
 from _mcast.net.protocols.firewall.ruleset import Ruleset
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device
 from _mcast_site.model.firewall import Table
 from _mcast_site.model.names import match_device_name

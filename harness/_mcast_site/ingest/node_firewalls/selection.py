@@ -20,7 +20,6 @@ from ..draft.evidence import HostRules
 from ..draft.firewall.node_rules import unusable_table
 from ..draft.firewall.rule_texts import listing_of
 from ..file_parser import InputFile
-from ..host_files import path_in_tree
 from ..live_commands import LIVE_FIREWALL
 from ..load import Site
 from ..outputs.firewall.nft_scripts import INCLUDE
@@ -142,7 +141,7 @@ class SiteFirewalls:
             found.ipsets = {fact.name: fact.entries for fact in facts if isinstance(fact, AddressSet)}
 
     def _add_rule_file(self, member: Member) -> None:
-        path = path_in_tree(member)
+        path = member.device_path
         file = None if member.command else self._parsed.get(member.name)
         tool = loading_tool(file) if file else ""
         # A file of ufw or an included file is only a part of the rules, so it counts only if it is edited.

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 
-from _mcast_site.model.algorithms import reachable
+from _mcast.algorithms import reachable
 from .status import LineOutcome, TicketLineStatus
 
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import AssumptionCode
-from ..algorithms import group_by
 from ..attachments import OVS
 from ..devices import Device, Port, Settings, Value
 from .defaults import bond_mode, effective_bond_options, resolve_bond, resolve_bridge

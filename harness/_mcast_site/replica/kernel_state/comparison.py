@@ -7,9 +7,9 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from itertools import product
 
+from _mcast.algorithms import reachable
 from _mcast.config.linux_commands import LinuxCommand
 from _mcast.engine.netns.workloads.paths import Path
-from _mcast_site.model.algorithms import reachable
 from .link_listing import LinkAddress, ListedLink
 from .links import Links, lower_links, stack
 from .listings import Row, StateEntry, StateOption

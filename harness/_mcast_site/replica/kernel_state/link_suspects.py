@@ -4,9 +4,9 @@ import hashlib
 from collections.abc import Iterator
 from itertools import product
 
+from _mcast.algorithms import group_by
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.net.wire import ipv6
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import STANDARD_MTU
 from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
 from .link_listing import ListedLink

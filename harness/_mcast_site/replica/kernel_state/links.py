@@ -4,11 +4,11 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv6Address
 
+from _mcast.algorithms import group_by
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.plan.resolve.reachability import breadth_first_search
 from _mcast_site.collect.boot_scripts import GUEST_INTERFACE
 from _mcast_site.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import STANDARD_MTU
 from _mcast_site.model.vlan_ranges import merge_ranges
 from .link_listing import LinkAddress, ListedLink

@@ -4,12 +4,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 
+from _mcast.algorithms import group_by
 from _mcast.config.linux_commands import command
 from _mcast.engine.netns.workloads.paths import Path
 from _mcast.net.protocols.firewall.conditions import Field, simple_conditions
 from _mcast.net.protocols.firewall.rules import RuleAction
 from _mcast_site.facts.names import join_names
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.firewall import RuleLine
 from _mcast_site.model.lab_rules import OWNER_MARK
 from _mcast_site.model.openings import SAFE_NAME, ChainAddress, Opening, firewalld_commands, zone_move

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
 from _mcast.config.cluster import ClusterConfig, Transport
 from _mcast.config.linux_commands import LinuxCommand, command
 from _mcast.image_sources import ImageSource
@@ -18,7 +19,6 @@ from _mcast_site.changes.needs.predicted_health import early_nodes, forms_ring, 
 from _mcast_site.changes.needs.state import SiteState, link_addresses, parse_address
 from _mcast_site.ingest.node_firewalls.compiler import compile_node_firewall
 from _mcast_site.ingest.node_firewalls.firewall import NodeFirewall, removal_commands
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.replica.cluster_scenario import HEAD_START_S, HEAVY_LOAD
 from _mcast_site.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, lab_corosync_file, stand_in_key
 from _mcast_site.replica.lab_corosync import with_image

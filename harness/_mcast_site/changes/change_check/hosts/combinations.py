@@ -6,10 +6,10 @@ The checks use the resolved interfaces, so they apply to every configuration for
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from _mcast.algorithms import reachable
 from _mcast.net.wire import ipv6
 from _mcast_site.ingest.configs.linux.bonds import is_bond_mode
 from _mcast_site.ingest.configs.linux.links import OVS
-from _mcast_site.model.algorithms import reachable
 from _mcast_site.model.attachments import FrameTracer
 from _mcast_site.model.devices import Device
 from _mcast_site.model.host_settings.table import BOND_OPTIONS

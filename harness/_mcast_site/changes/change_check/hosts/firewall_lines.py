@@ -7,6 +7,7 @@ from functools import cached_property
 from pathlib import PurePath
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
 from _mcast.config.cluster import ClusterConfig
 from _mcast.net.protocols.firewall.difference import DroppedTraffic, TableDifference, compare_tables
 from _mcast.net.protocols.firewall.packet_sets import TooComplexError
@@ -15,7 +16,6 @@ from _mcast.net.protocols.firewall.rules import Chain, FirewallRule, UnmodelledE
 from _mcast_site.ingest.draft.evidence import HostRules
 from _mcast_site.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from _mcast_site.ingest.draft.progress import quote
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device
 from _mcast_site.model.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit

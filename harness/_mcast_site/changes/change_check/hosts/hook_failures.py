@@ -6,9 +6,9 @@ ifupdown2 logs a warning, and runs the remaining hooks (addons/usercmds.py).
 
 from collections.abc import Hashable, Iterator
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import AssumptionCode
 from _mcast_site.ingest.file_parser import InputFile
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, EvaluatedHook
 from _mcast_site.model.host_settings.tools import Tool
 from _mcast_site.model.scripts.kernel_commands import Subject

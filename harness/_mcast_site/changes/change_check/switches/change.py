@@ -6,11 +6,11 @@ from dataclasses import dataclass, replace
 from difflib import SequenceMatcher
 from functools import cached_property
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import Assumption
 from _mcast_site.ingest.draft.progress import quote
 from _mcast_site.ingest.draft.redaction import redacted_lines
 from _mcast_site.ingest.outputs.base.text import Line
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from _mcast_site.model.switchports import switchports
 from _mcast_site.model.vlan_ranges import vlans as listed_vlans

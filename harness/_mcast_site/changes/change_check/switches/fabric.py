@@ -5,9 +5,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import ip_address
 
+from _mcast.algorithms import group_by
 from _mcast.config.link_rules import Segment, VlanMembership, segment_of
 from _mcast.plan.resolve.reachability import breadth_first_search
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, Port, RoutedInterface
 from _mcast_site.model.port_index import carried_vlans, routed_segment, untagged_vlan
 

@@ -4,10 +4,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
 from _mcast.secrets import redact
 from _mcast_site.ingest.configs.read import Configuration
 from _mcast_site.ingest.draft.progress import quote
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Port, RoutedInterface, Vlan, vlan_subject
 from _mcast_site.model.port_index import member_vlans, untagged_vlan
 from _mcast_site.model.port_vlans import DEFAULT_VLAN

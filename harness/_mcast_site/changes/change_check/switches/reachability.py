@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
+from _mcast.algorithms import group_by
 from _mcast.config.link_rules import Segment, segment_of
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import Device, Port, RoutedInterface
 from _mcast_site.model.port_index import member_vlans, switched_vlan, untagged_vlan
 from _mcast_site.model.port_vlans import DEFAULT_VLAN

@@ -7,11 +7,11 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
+from _mcast.algorithms import reachable
 from _mcast_site.ingest.configs.base.classify import rule_for
 from _mcast_site.ingest.configs.base.line_coverage import Clause
 from _mcast_site.ingest.configs.base.line_rules import Effect
 from _mcast_site.ingest.configs.read import Configuration
-from _mcast_site.model.algorithms import reachable
 
 _SCRIPT_MENU = "/system script"
 _CODE_PROPERTY = {_SCRIPT_MENU: "source", "/system scheduler": "on-event"}

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
+from _mcast.algorithms import group_by
 from _mcast_site.ingest.load import Site
 from _mcast_site.ingest.site_network.wiring import STAND_IN, Cable, Card, Subnet, tagged_addresses
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.changes import NO_CONDITIONS
 from _mcast_site.model.names import match_device_name
 from _mcast_site.model.port_index import member_vlans

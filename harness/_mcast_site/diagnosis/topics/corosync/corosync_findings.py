@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
+from _mcast.algorithms import group_by
 from _mcast.config.corosync_keys import Trait
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.corosync_settings import canonical_settings, compare_settings, setting_row
@@ -28,7 +29,6 @@ from _mcast_site.facts.names import join_names
 from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.text import name_node
 from _mcast_site.facts.traffic import QNETD_PORT, CorosyncVersion, NameAddress
-from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import ClusterStatus, is_stopped, stopped_units
 from ..hosts.host_state import HostFacts, host_states
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from statistics import median_low
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
@@ -26,7 +27,6 @@ from _mcast_site.facts.host_multicast import HostAddress
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import format_duration, name_node, name_nodes
 from _mcast_site.facts.traffic import RunningDaemons
-from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import ring_paths
 
 Findings = Iterator[RuleFinding | None]

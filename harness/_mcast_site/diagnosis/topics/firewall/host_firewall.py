@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, summarize_address_range
 from itertools import product
 
+from _mcast.algorithms import group_by
 from _mcast.net.protocols.firewall.conditions import ALL_PORTS, Field
 from _mcast.net.protocols.firewall.names import PROTOCOLS
 from _mcast.net.protocols.firewall.outcomes import (
@@ -30,7 +31,6 @@ from _mcast.secrets import redact
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts.firewall import FRONT_ENDS, AddressSet, FirewallRules
 from _mcast_site.facts.host_filters import Origin
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.firewall import Table, tested_ranges
 from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 

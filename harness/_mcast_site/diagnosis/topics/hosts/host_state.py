@@ -8,6 +8,7 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 from typing import TypeVar
 
+from _mcast.algorithms import group_by
 from _mcast.config.etc_hosts import effective_entries
 from _mcast_site.diagnosis.cluster_location import Address
 from _mcast_site.diagnosis.fact_index import FactIndex
@@ -26,7 +27,6 @@ from _mcast_site.facts.hosts import (
 )
 from _mcast_site.facts.observation import Fact
 from _mcast_site.facts.traffic import NameAddress
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.hosts import HostNetwork
 
 _F = TypeVar("_F")

@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import ip_interface
 
+from _mcast.algorithms import reachable
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.facts.hosts import ConfiguredInterface, Interface, Neighbour
 from _mcast_site.facts.identities import AdapterNamed, LearnedAddress, SwitchMacEntry
 from _mcast_site.facts.observation import Fact
-from _mcast_site.model.algorithms import reachable
 from _mcast_site.model.hosts import is_for_guests
 from .host_state import HostFacts, host_states
 

@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.cluster_ports import ClusterPorts
 from _mcast_site.diagnosis.fact_index import FactIndex
@@ -22,7 +23,6 @@ from _mcast_site.facts.event_kinds import HOST_EVENTS, NO_USABLE_NODE, EventKind
 from _mcast_site.facts.logs import LogEvent, SuspendedCorosync, VrrpMasters, VrrpSoleSender, classify_event
 from _mcast_site.facts.text import name_node, name_nodes
 from _mcast_site.facts.traffic import NameAddress
-from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import (
     Findings,
     cite,

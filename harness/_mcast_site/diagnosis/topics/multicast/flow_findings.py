@@ -10,10 +10,10 @@ from _mcast.net.protocols.firewall.conditions import Field
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
-from _mcast_site.diagnosis.flow_inference import LINK_LOCAL, WILDCARDS, application_ports, is_group
+from _mcast_site.diagnosis.flow_inference import LINK_LOCAL, WILDCARDS, application_ports
 from _mcast_site.diagnosis.graded_findings import Check, Graded, shell
 from _mcast_site.diagnosis.rule_types import Weight
-from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.canonical import is_group, parse_ip_address
 from _mcast_site.facts.flows import MembershipList, MulticastRoute
 from _mcast_site.facts.host_multicast import STRICT_RP_FILTER, GroupJoined, HostAddress
 from _mcast_site.facts.hosts import RouteLookup, UdpSocket

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from _mcast.algorithms import group_by
 from _mcast.net.protocols.listening.queriers import MAX_RESPONSE_S, QUERY_INTERVAL_S
 from _mcast_site.diagnosis.cluster_ports import ClusterPorts
 from _mcast_site.diagnosis.fact_index import FactIndex, is_unspecified_address
@@ -14,7 +15,6 @@ from _mcast_site.facts.names import join_names
 from _mcast_site.facts.patterns import MEMBERSHIP_S
 from _mcast_site.facts.port_settings import TrunkLacks
 from _mcast_site.facts.snooping import Members, QuerierSeen, RouterPorts, Snooping, TableOverflow, in_vlan
-from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import cluster_paths, has_known_path
 from .bridge_queriers import failed_ring_hooks, queries_cluster
 from .probe_findings import is_link_local_alias

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
@@ -21,7 +22,6 @@ from _mcast_site.facts.event_kinds import (
 )
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import name_node, name_nodes
-from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import Findings, describe, events_of, site_of, when
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.cause_types import Cause, FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding, make_finding
@@ -15,7 +16,6 @@ from _mcast_site.facts.logs import LogEvent, classify_event
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.pacemaker import PacemakerProblem, PacemakerState
 from _mcast_site.facts.text import name_nodes
-from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import describe
 from ..hosts.host_paths import stopped_hosts
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.cluster_ports import ClusterPorts
 from _mcast_site.diagnosis.fact_index import FactIndex
@@ -11,7 +12,6 @@ from _mcast_site.diagnosis.findings import RuleFinding
 from _mcast_site.diagnosis.graded_findings import shell
 from _mcast_site.facts.hosts import KnetLink
 from _mcast_site.facts.names import join_names
-from _mcast_site.model.algorithms import group_by
 from ..hosts.host_paths import ring_paths
 from ..hosts.link_directions import Delivery, LinkDirection, link_directions
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.cause_types import FaultSite
 from _mcast_site.diagnosis.fact_index import FactIndex
 from _mcast_site.diagnosis.findings import RuleFinding
@@ -15,7 +16,6 @@ from _mcast_site.diagnosis.rule_types import Weight
 from _mcast_site.facts.event_kinds import EventKind, VrrpError
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.text import name_nodes
-from _mcast_site.model.algorithms import group_by
 from ..corosync.log_findings import describe
 from .outages import DAY_S, Outage, find_outages, harmless_places, is_recent, recent_events
 

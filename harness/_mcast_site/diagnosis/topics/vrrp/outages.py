@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from _mcast.algorithms import group_by
 from _mcast_site.diagnosis.incidents.types import Timeline
 from _mcast_site.facts.event_kinds import VRRP_EVENTS, VRRP_LOSSES, EventKind, VrrpError
 from _mcast_site.facts.logs import LogEvent
 from _mcast_site.facts.observation import Place
-from _mcast_site.model.algorithms import group_by
 
 DAY_S = 86400.0
 _RECENT_S = 600.0

@@ -21,7 +21,7 @@ from _mcast.scenario.cluster_config import cluster_conf, corosync_conf
 from _mcast.scenario.cluster_config.cluster_conf import Element
 from _mcast.scenario.cluster_config.gaps import NOT_MODELLED
 from _mcast.scenario.cluster_config.sections import Section, parse
-from _mcast_site.ingest.outputs.base.networks import is_group
+from _mcast_site.facts.canonical import is_group
 from _mcast_site.ingest.outputs.base.text import Line
 from ..base.line_coverage import Clause, LineCoverage
 from ..base.line_rules import Impact

@@ -7,7 +7,7 @@ from ipaddress import ip_address
 from itertools import pairwise
 from typing import NamedTuple
 
-from _mcast_site.model.algorithms import reachable
+from _mcast.algorithms import reachable
 from _mcast_site.model.host_settings.tools import Tool
 from _mcast_site.model.scripts.kernel_commands import KernelCommand, Subject, Verb
 from _mcast_site.model.scripts.shell_lines import FALLIBLE_PROGRAMS

@@ -15,7 +15,7 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_int
 
 from _mcast.config.tree_timers import FORWARD_DELAY_S
 from _mcast.net.addresses import try_parse
-from _mcast_site.ingest.outputs.base.networks import is_group
+from _mcast_site.facts.canonical import is_group
 from _mcast_site.ingest.outputs.base.text import Line
 from _mcast_site.model.devices import (
     Bridge,

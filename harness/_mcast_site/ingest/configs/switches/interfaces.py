@@ -7,7 +7,7 @@ Vendor-specific commands are handled by the platform parsers.
 import re
 from collections.abc import Iterable, Sequence
 
-from _mcast_site.ingest.outputs.base import networks
+from _mcast_site.facts import canonical
 from _mcast_site.model.devices import (
     Device,
     Groups,
@@ -44,7 +44,7 @@ interface.
 
 def is_group(text: str) -> bool:
     """Return whether the text is an IPv4 or IPv6 multicast address."""
-    return is_address(text) and networks.is_group(text)
+    return is_address(text) and canonical.is_group(text)
 
 
 def is_address(text: str) -> bool:

@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from _mcast.algorithms import group_by
 from _mcast_site.model.access_lists import MULTICAST
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.devices import AclEntry, VlanFilter
 from _mcast_site.model.switchports import switchports
 from _mcast_site.model.vlan_ranges import vlans

@@ -28,7 +28,7 @@ from _mcast.net.protocols.firewall.rules import (
     UnsupportedRuleError,
     loops,
 )
-from _mcast_site.ingest.outputs.base.networks import canonical_network
+from _mcast_site.facts.canonical import canonical_network
 from . import routeros_tables
 from .routeros_lists import InterfaceLists
 

@@ -6,7 +6,7 @@ its own entries in ``/interface list member``.
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from _mcast_site.model.algorithms import reachable
+from _mcast.algorithms import reachable
 from .routeros_tables import MenuTables, Row
 
 _EVERY_INTERFACE = ("all", "static")

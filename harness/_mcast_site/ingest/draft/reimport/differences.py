@@ -9,9 +9,9 @@ import zlib
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.scenario.cluster_config.redaction import without_secrets
-from _mcast_site.model.algorithms import group_by
 from ..firewall.rule_texts import UNSUPPORTED_RULE
 from ..model import Draft, DraftLink, DraftNode, DraftSwitch
 from ..text import HOST_BRIDGE_PROFILES, format_flow, interface_data, link_data, node_data

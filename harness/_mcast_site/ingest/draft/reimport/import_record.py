@@ -14,9 +14,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from _mcast.algorithms import group_by
 from _mcast.assumptions import Assumption, AssumptionCode, AssumptionKind
 from _mcast_site.ingest.configs.read import Configuration
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.names import base_name
 from ..redaction import redacted_lines
 

@@ -10,12 +10,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
+from _mcast.algorithms import group_by
 from _mcast.secrets import redact
 from _mcast.terminal import replace_unprintable
 from _mcast_site.facts.gaps import GapKind
 from _mcast_site.facts.hosts import ServiceState
 from _mcast_site.facts.pacemaker import PacemakerProblem, PacemakerState, PacemakerView
-from _mcast_site.model.algorithms import group_by
 from ..base.output_format import ParseContext
 from ..base.text import Line
 from .node_attributes import is_normal_attribute

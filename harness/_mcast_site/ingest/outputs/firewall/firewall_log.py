@@ -11,8 +11,7 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
 from _mcast.net.addresses import try_parse
-from _mcast_site.diagnosis.flow_inference import is_group
-from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.canonical import is_group, parse_ip_address
 from _mcast_site.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
 from _mcast_site.facts.host_filters import Filtered, HostFilter
 from _mcast_site.facts.snooping import Family

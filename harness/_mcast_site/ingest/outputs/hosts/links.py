@@ -7,12 +7,12 @@ import re
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
 
+from _mcast.algorithms import group_by
 from _mcast.net.addresses import try_parse
 from _mcast_site.facts.host_multicast import HostAddress, InterfaceMtu, TunnelGroup
 from _mcast_site.facts.hosts import Bond, BondMember, BridgePort, BridgeVlans, Interface, InterfaceCounters
 from _mcast_site.facts.observation import Place
 from _mcast_site.facts.snooping import Family, Snooping
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.model.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
 from ....model.vlan_ranges import merge_ranges
 from ..base.output_format import ParseContext, define_format

@@ -6,12 +6,11 @@ The formats other than the listings of iproute2 follow net-tools 2.10.
 import re
 from collections.abc import Iterable, Iterator
 
-from _mcast_site.facts.canonical import parse_ip_address
+from _mcast_site.facts.canonical import canonical_network, parse_ip_address
 from _mcast_site.facts.flows import MulticastRoute
 from _mcast_site.facts.hosts import LinkMode, Neighbour, Route, RouteLookup, RouteTable, RoutingRule
 from _mcast_site.facts.observation import Place
 from _mcast_site.facts.traffic import NameAddress
-from ..base.networks import canonical_network
 from ..base.output_format import ParseContext, define_format, parse_int
 from ..base.records import number_of
 from .addresses import add_address

@@ -6,9 +6,9 @@ a multicast group, all flooded cluster traffic depends on multicast in the under
 
 import re
 
+from _mcast_site.facts.canonical import is_group
 from _mcast_site.facts.host_multicast import TunnelGroup
 from _mcast_site.facts.identities import LearnedAddress
-from ..base.networks import is_group
 from ..base.output_format import ParseContext, define_format
 from .iproute2.bridges import FORWARDING
 from .links import place_of

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from ipaddress import ip_address
 
 from _mcast.net.addresses import try_parse
+from _mcast_site.facts.canonical import is_group
 from _mcast_site.facts.flows import EmptyCapture
 from _mcast_site.facts.gaps import Gap, GapKind
 from _mcast_site.facts.host_multicast import GroupArrived, GroupCaptured, GroupReported
@@ -19,7 +20,6 @@ from _mcast_site.facts.logs import VrrpMasters, VrrpSoleSender
 from _mcast_site.facts.snooping import Family, NoQuerier, QuerierSeen
 from _mcast_site.facts.traffic import COROSYNC_PORT, QueriesUnanswered, UnicastCaptured, VrrpInUse
 from ....facts.patterns import QUERY_INTERVAL_S
-from ..base.networks import is_group
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

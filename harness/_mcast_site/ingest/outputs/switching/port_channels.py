@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
+from _mcast.algorithms import group_by
 from _mcast_site.facts.names import join_names
 from _mcast_site.facts.port_settings import PortProblem, PortRestriction
 from _mcast_site.facts.ports import ActiveLag
-from _mcast_site.model.algorithms import group_by
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 

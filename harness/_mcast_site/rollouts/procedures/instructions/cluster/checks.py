@@ -9,6 +9,7 @@ from dataclasses import replace
 from itertools import combinations, takewhile
 from weakref import WeakKeyDictionary
 
+from _mcast.algorithms import group_by
 from _mcast.config.cluster import ClusterConfig, Program, Transport
 from _mcast.config.corosync_keys import Trait, has_trait, split_key
 from _mcast_site.changes.needs.assessment import Assessment
@@ -16,7 +17,6 @@ from _mcast_site.changes.needs.catalogue import Need
 from _mcast_site.changes.needs.delivery import Health
 from _mcast_site.changes.needs.membership import ClusterMembership, derive_membership
 from _mcast_site.changes.needs.state import SiteState, cluster_nodes, link_addresses
-from _mcast_site.model.algorithms import group_by
 from _mcast_site.rollouts.procedures.ordering.assessments import assessment_of, is_link_need
 from _mcast_site.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from .. import shell
