@@ -27,6 +27,8 @@ PACKET_AUXDATA, PACKET_VNET_HDR = 8, 15
 VNET_HEADER = 10
 """The size of the offload header (struct virtio_net_hdr) that PACKET_VNET_HDR puts before each frame."""
 PACKET_MR_PROMISC, PACKET_MR_ALLMULTI = 1, 2
+READ_AT_ONCE = 256
+"""The maximum number of frames to read from one interface before other work gets a turn."""
 
 _PACKET_ADD_MEMBERSHIP = 1
 _PACKET_MREQ = struct.Struct("=iHH8s")

@@ -28,7 +28,6 @@ from ..settings.mld import apply_mld_settings, mld_factory_defaults, shares_sett
 from ..types.model import PeerKind, PlanHost, PlanSwitch
 from .interfaces import NodeInterface, list_node_interfaces
 from .network import PlannedNetwork, with_querier
-from .numbering import offset_address
 from .port_names import ports_named_in
 from .routers import RouterInterface, list_router_interfaces
 from .vlans import settings_of
@@ -146,7 +145,7 @@ def _hosts(
         own = written[host.name]
         automatic = node6 if host.kind is PeerKind.NODE else router6
         first, index = own.entry.address6, own.index if isinstance(own, NodeInterface) else 0
-        address6 = automatic(network.subnet6, host.number) if first is None else offset_address(first, index)
+        address6 = automatic(network.subnet6, host.number) if first is None else _offset_address(first, index)
         addressed = replace(host, address6=address6, link_local=link_local(host.mac))
         querier = own.entry.mld_querier
         if isinstance(own.entry, Nodes):
@@ -160,6 +159,10 @@ def _hosts(
             querier = own.entry.forwarding == "members" or own.entry.proxy is not None
         loc = (*own.loc, "mld_querier")
         yield from with_querier(addressed, querier, Dialect.MLD, loc, network, errors) or (addressed,)
+
+
+def _offset_address(address: IPv6Address, steps: int) -> IPv6Address:
+    return IPv6Address(min(int(address) + steps, 2**128 - 1))
 
 
 def _check_addresses(

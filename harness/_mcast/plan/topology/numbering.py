@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address, IPv4Network, IPv6Address
+from ipaddress import IPv4Address, IPv4Network
 from itertools import chain, islice, takewhile
 
 from _mcast.scenario.sections.network import Network, Nodes, Router
@@ -161,9 +161,9 @@ def device_names(name: str, count: int | None) -> tuple[str, ...]:
     return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
 
-def offset_address[Address: (IPv4Address, IPv6Address)](address: Address, steps: int) -> Address:
-    """Return the address that is ``steps`` above ``address``, but at most the highest address."""
-    return type(address)(min(int(address) + steps, 2**address.max_prefixlen - 1))
+def _offset_address(address: IPv4Address, steps: int) -> IPv4Address:
+    """Return the IPv4 address that is ``steps`` above ``address``, but at most 255.255.255.255."""
+    return IPv4Address(min(int(address) + steps, 2**32 - 1))
 
 
 def _switches(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[NumberedDevice, Switch], ...]:
@@ -179,7 +179,7 @@ def _switches(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[
                     number=number,
                     loc=("network", section, written_name),
                     mac=addresses.switch_mac(number),
-                    address=room.switch(number) if own is None else offset_address(own, steps),
+                    address=room.switch(number) if own is None else _offset_address(own, steps),
                     mtu=switch.mtu or network.mtu,
                     vlan=vlan,
                 )
@@ -196,7 +196,7 @@ def _nodes(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Num
             number=number,
             loc=interface.loc,
             mac=addresses.node_mac(number),
-            address=room.node(number) if written is None else offset_address(written, interface.index),
+            address=room.node(number) if written is None else _offset_address(written, interface.index),
             mtu=interface.entry.mtu or network.mtu,
             interface=interface.interface,
             node=interface.node,

@@ -24,6 +24,7 @@ from _mcast.net.sockets.packet import (
     PACKET_IGNORE_OUTGOING,
     PACKET_MR_PROMISC,
     PACKET_VNET_HDR,
+    READ_AT_ONCE,
     SOL_PACKET,
     VNET_HEADER,
     Frame,
@@ -42,7 +43,6 @@ MAX_FRAMES_PER_S = 2000
 _MARK = 0x4D45
 _UNMARKED = nft.meta(nft.Meta.NFT_META_MARK), nft.compare(struct.pack("=I", _MARK), nft.Cmp.NFT_CMP_NEQ)
 _TABLE = "mcast-external-{}"
-_READ_AT_ONCE = 256
 
 
 class Loss(StrEnum):
@@ -85,7 +85,7 @@ class ExternalPort:
 
     def frames(self) -> Iterator[Frame]:
         """Yield a batch of the frames that have arrived, without their outer VLAN tags."""
-        for frame in islice(self._tap.frames(), _READ_AT_ONCE):
+        for frame in islice(self._tap.frames(), READ_AT_ONCE):
             yield replace(frame, data=frame.data[VNET_HEADER:], offload=frame.data[:VNET_HEADER])
 
     def losses(self) -> Counter[Loss]:

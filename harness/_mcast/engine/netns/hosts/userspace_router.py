@@ -15,6 +15,7 @@ from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import (
     PACKET_IGNORE_OUTGOING,
     PACKET_VNET_HDR,
+    READ_AT_ONCE,
     VNET_HEADER,
     newly_dropped,
     open_packet_socket,
@@ -26,9 +27,6 @@ from _mcast.plan.types.model import PlanHost
 from _mcast.plan.types.routing import Routing
 from ..linux.interfaces import interface_of
 from .forwarding_rules import ForwardingRules
-
-_READ_AT_ONCE = 256
-"""The maximum number of frames to read from one interface before the other interfaces get a turn."""
 
 
 class UserspaceRouter:
@@ -57,7 +55,7 @@ class UserspaceRouter:
         return sum(map(newly_dropped, self._sockets.values()))
 
     def _read(self, name: str) -> None:
-        for data in islice(_received(self._sockets[name]), _READ_AT_ONCE):
+        for data in islice(_received(self._sockets[name]), READ_AT_ONCE):
             with suppress(Malformed):
                 self._forward(name, data[:VNET_HEADER], data[VNET_HEADER:])
 

@@ -27,6 +27,7 @@ from _mcast.net.sockets.packet import (
     PACKET_AUXDATA,
     PACKET_IGNORE_OUTGOING,
     PACKET_VNET_HDR,
+    READ_AT_ONCE,
     VNET_HEADER,
     ReceiveTimestamps,
     newly_dropped,
@@ -42,10 +43,6 @@ from .relay_bypass import Bypass
 _PACKET_QDISC_BYPASS = 20  # linux/if_packet.h
 _LARGEST = VNET_HEADER + MAX_FRAME
 _CHECKSUM_START, _ETHERTYPE_AT = slice(6, 8), VNET_HEADER + 12
-_READ_AT_ONCE = 256
-"""The maximum number of frames that the relay reads from one interface before it sends the frames that are
-due.
-"""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -181,7 +178,7 @@ class Relay:
 
     def _read(self, sock: socket.socket, direction: _Direction) -> None:
         stamps = ReceiveTimestamps()  # created for each batch, because a program may have set the clock
-        for _ in range(_READ_AT_ONCE):
+        for _ in range(READ_AT_ONCE):
             try:
                 data, ancillary, _, _ = sock.recvmsg(_LARGEST, ANCILLARY_BYTES)
             except BlockingIOError:

@@ -30,7 +30,7 @@ from ..linux.sockets import INTERFACE
 from ..recording.clock import Clock
 from .host_helpers import HostHelpers
 
-_IDLE_POLL_S = 1.0
+IDLE_POLL_S = 1.0
 """The interval at which LACP states are read. The kernel does not report every change."""
 
 
@@ -81,7 +81,7 @@ class KernelBonds:
     def _poll(self, links: ImpairedLinks) -> None:
         self.suspend_expired(links)
         if self._negotiating:
-            interval_s = LACP_TICK_S if self._suspended else _IDLE_POLL_S
+            interval_s = LACP_TICK_S if self._suspended else IDLE_POLL_S
             self._loop.call_at(self._loop.now() + interval_s, partial(self._poll, links))
 
     def suspend_expired(self, links: ImpairedLinks) -> None:

@@ -17,9 +17,8 @@ from ..links.live_fabric import LiveFabric
 from ..links.wiring import End
 from ..recording.clock import Clock
 from .drivers import SwitchDriver
+from .kernel_bonds import IDLE_POLL_S
 
-_IDLE_POLL_S = 1.0
-"""The polling interval while no member negotiates. The kernel does not report every LACP state change."""
 _WHOLE_PORT = ""
 
 
@@ -130,7 +129,7 @@ class PortMonitor:
         if PortStatus.NEGOTIATING in states:
             self._alarm.set(self._loop.now() + LACP_TICK_S)
         elif self.port.runs_lacp:
-            self._alarm.set(self._loop.now() + _IDLE_POLL_S)
+            self._alarm.set(self._loop.now() + IDLE_POLL_S)
         return PortStatus.FORWARDING in states
 
     def _start_vlans(self) -> None:
