@@ -27,7 +27,6 @@ from .guessed_failures import find_guessed_failure
 from .lasting_harm import find_lasting_harms
 from .missed_faults import find_missed_faults
 from .other_runs import reproduce, with_failing_run
-from .other_seeds import needs_other_seeds
 from .outages import describe_outages
 from .symptoms import find_remaining_symptoms
 from .variations import Variations
@@ -64,7 +63,6 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
             review = replace(review, doubts=(*review.doubts, *find_missed_faults(variant, prediction)))
         if variant.role is VariantRole.FIX:
             review = replace(review, outages=describe_outages(history))
-        review = replace(review, needs_other_seeds=prediction is None and needs_other_seeds(outcome, history))
         variations = Variations(variant, outcome.plan)
         return with_failing_run(replace(outcome, review=review), history, prediction, variations)
     except KeyboardInterrupt:

@@ -36,10 +36,12 @@ def needs_further_labs(outcome: Outcome) -> bool:
     return has_lacp or outcome.review.needs_other_seeds
 
 
-def with_further_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs, run: RunLab) -> Outcome:
+def with_further_labs(
+    outcome: Outcome, variant: LoadedVariant, start: StartLabs, run: RunLab, *, is_partial: bool = False
+) -> Outcome:
     """Run further labs until one withholds the pass. Raises KeyboardInterrupt.
 
-    ``start`` queues labs, and ``run`` waits for the outcome of one lab.
+    ``start`` queues labs, and ``run`` waits for the outcome of one lab. A partial plan lacks programs.
     """
     if not needs_further_labs(outcome):
         return outcome
@@ -59,6 +61,8 @@ def with_further_labs(outcome: Outcome, variant: LoadedVariant, start: StartLabs
         return outcome
     others = {seed: replace(plan, seed=seed) for seed in range(plan.seed + 1, plan.seed + PHASES)}
     start(others.values())
+    if is_partial and all(run(other).status is not Status.PASSED for other in others.values()):
+        return outcome  # the pass needs the omitted programs
     return _with_labs(outcome, others, run)
 
 

@@ -17,7 +17,7 @@ lazy from _mcast.plan.vxlan_assumptions import LINUX_PORT
 from .bond_cases import find_failing_bond_timers, find_failing_peers
 from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
-from .other_seeds import find_failing_seeds, find_untried_races
+from .other_seeds import find_failing_seeds, find_untried_races, needs_other_seeds
 from .stp_ports import find_omitted_stp_effects
 from .variations import Variations, without_command
 lazy from .repetitions import with_repetitions
@@ -49,7 +49,9 @@ def with_failing_run(
         found.setdefault((finding.code, subjects_of(finding)), shown)
         if unaccepted((finding,), outcome.plan.accepted):
             break
-    return replace(outcome, review=replace(outcome.review, doubts=(*outcome.review.doubts, *found.values())))
+    needs_labs = prediction is None and variations is not None and needs_other_seeds(outcome, history)
+    doubts = (*outcome.review.doubts, *found.values())
+    return replace(outcome, review=replace(outcome.review, doubts=doubts, needs_other_seeds=needs_labs))
 
 
 def _find_failing_runs(

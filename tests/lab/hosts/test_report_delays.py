@@ -118,6 +118,42 @@ def test_answer_across_a_hosts_own_bond_can_follow_the_start_of_the_window(tmp_p
         lab.expect(deliver="feed", after=10, until=90, result="all")
 
 
+def reconnect_behind_a_firewall(tmp_path, seed, after_s, flush):
+    """Run a test that the model fails, because only ``flush`` lets the host accept the stream."""
+    file = write(tmp_path)
+    firewall = "firewall: {iptables: [-A INPUT -p udp -j DROP]}"
+    file.write_text(file.read_text().replace("linux:", f"{firewall}, linux:"))
+    with open_lab(file, backend="virtual", seed=seed, folder=tmp_path) as lab:
+        flush(lab)
+        lab.do(join={"node": "a", "stream": "feed"})
+        lab.start_traffic()
+        for wait_s, kind in ((15, "link_down"), (5, "link_up")):
+            lab.sleep(wait_s)
+            lab.do(**{kind: ["a", "sw"]})
+        lab.expect(deliver="feed", after=after_s, until=20, result="all")
+
+
+def flush_in_a_step(lab):
+    lab.do(linux={"node": "a", "commands": ["iptables -F"]})
+
+
+def test_labs_with_other_seeds_find_a_race_of_a_python_test_that_the_rules_miss(tmp_path, monkeypatch):
+    monkeypatch.setattr("_mcast.review.other_runs.find_untried_races", lambda *_: ())
+    for seed in range(1, 20):
+        with pytest.raises(LabFailure) as raised:
+            reconnect_behind_a_firewall(tmp_path, seed, 5, flush_in_a_step)
+        if "unverified" in str(raised.value):
+            break
+    assert "a lab fails it with seed" in str(raised.value)
+    assert "mcast run" not in str(raised.value)
+
+
+@pytest.mark.parametrize("flush", [flush_in_a_step, lambda lab: lab.nodes["a"].run("iptables", "-F")])
+def test_safe_window_passes_even_if_the_replays_lack_a_needed_command(tmp_path, flush):
+    reconnect_behind_a_firewall(tmp_path, 1, 11, flush)
+    assert len(list(tmp_path.glob("**/controls/*/run.jsonl"))) == 7
+
+
 LISTENER = """\
 import socket, time
 receiver = socket.socket(type=socket.SOCK_DGRAM)

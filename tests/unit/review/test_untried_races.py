@@ -31,6 +31,10 @@ expect: [{{deliver: feed, {window}, result: all}}]
 OUTAGE = "{at: 50s, link_down: [n2, sw]}, {at: 60s, link_up: [n2, sw]}"
 OUTAGE_DURING_DELAY = "{at: 100s, link_down: [n2, sw]}, {at: 100.1s, link_up: [n2, sw]}"
 REJOIN = "{at: 50s, leave: {node: n2, stream: feed}}, {at: 101s, join: {node: n2, stream: feed}}"
+LOST_JOIN = (
+    "{at: 50s, leave: {node: n2, stream: feed}}, {at: 59s, silence: {between: [n2, sw]}}, "
+    "{at: 60s, join: {node: n2, stream: feed}}, {at: 61s, restore: {between: [n2, sw]}}"
+)
 
 
 def planned(steps, window, seed=1, scenario=SCENARIO):
@@ -66,6 +70,8 @@ def passing_lab(steps, window, scenario=SCENARIO):
         (OUTAGE_DURING_DELAY, "from: 150s", ["response-time"]),
         (OUTAGE_DURING_DELAY, "from: 211s", []),
         (REJOIN, "from: 102s", []),
+        (LOST_JOIN, "from: 66s", ["response-time"]),
+        (LOST_JOIN, "from: 111s", []),
     ],
 )
 def test_window_must_begin_after_the_latest_possible_report(steps, window, causes):

@@ -4,12 +4,14 @@ import math
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from functools import partial
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host import REPORT_DELAY_S
+from _mcast.plan.types.model import ActionKind
 
 _REPETITION_S = {
     (Dialect.IGMP, "report v1"): 10.0,
@@ -22,6 +24,7 @@ _REPETITION_S = {
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
+_JOINS = frozenset({ActionKind.JOIN, ActionKind.RESTART_NODE})
 _NEGLIGIBLE_PROBABILITY = 0.001
 
 
@@ -70,8 +73,9 @@ def longest_postponement_s(history: History, switch: str, response_s: float) -> 
 
 
 def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
-    """Yield the member entries that appear after a query, or that expire after a delayed report."""
+    """Yield the member entries that an answer or a repeated report adds, or whose expiry a report delays."""
     steps_s = sorted({0.0, *(action.at_s for action in history.plan.actions)})
+    joins_s = [action.at_s for action in history.plan.actions if action.kind in _JOINS]
     lag_s = 0.0 if history.is_predicted else history.guard_s + 2 * REPORT_DELAY_S * history.plan.speed
     intervals_s = _membership_intervals_s(history, device, dialect)
     queries_s = _general_queries_s(history, device, dialect)
@@ -97,13 +101,15 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
             yield from _expiries(event, joins.pop(entry, None), queries_s, intervals_s)
         elif kind is CauseKind.REPORT and is_scheduled and report:
             joins[entry] = report
-        elif kind is CauseKind.REPORT and not is_scheduled and (count := bisect_right(queries_s, event.at_s)):
-            query_s, later_s = queries_s[count - 1], queries_s[count:]
-            was_removed = removed_s.get(entry, -math.inf) > query_s
-            retry_s = min(later_s, default=math.inf) - query_s if was_removed else 0.0
-            yield DelayedUpdate(
-                update=event, earliest_s=query_s, report=report, later_queries_s=later_s, retry_s=retry_s
-            )
+        elif kind is CauseKind.REPORT and not is_scheduled:
+            count = bisect_right(queries_s, event.at_s)
+            delayed = partial(DelayedUpdate, update=event, later_queries_s=queries_s[count:])
+            if count:
+                query_s, next_s = queries_s[count - 1], min(queries_s[count:], default=math.inf)
+                retry_s = next_s - query_s if removed_s.get(entry, -math.inf) > query_s else 0.0
+                yield delayed(earliest_s=query_s, report=report, retry_s=retry_s)
+            if report and (join_s := max((at_s for at_s in joins_s if at_s < event.at_s), default=None)):
+                yield delayed(earliest_s=join_s, latest_s=join_s + _REPETITION_S[dialect, report.what])
 
 
 def _cause_of(update: TableUpdate, report: Igmp | None, interval_s: float) -> CauseKind:
