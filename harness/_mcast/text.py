@@ -1,4 +1,4 @@
-"""Lists and plurals for messages. This module uses only the standard library."""
+"""Split and complete words, and format lists and plurals. This module uses only the standard library."""
 
 from __future__ import annotations
 
@@ -32,6 +32,14 @@ def split_at(words: Iterable[str], separator: str) -> list[list[str]]:
         else:
             parts[-1].append(word)
     return parts
+
+
+def complete(prefix: str, keywords: Collection[str]) -> str:
+    """Return the keyword that a name or an unambiguous prefix denotes, or an empty string."""
+    if prefix in keywords:
+        return prefix
+    found = [keyword for keyword in keywords if keyword.startswith(prefix)]
+    return found[0] if len(found) == 1 else ""
 
 
 def join_names(names: Sequence[str], conjunction: str = " and ") -> str:

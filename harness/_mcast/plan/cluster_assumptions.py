@@ -18,9 +18,9 @@ from ..scenario.cluster_config.audit import audit
 from ..scenario.cluster_config.cmap import literal_address
 from ..scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
 from ..scenario.loader import LoadedVariant
+from ..scenario.network_changes import positions_in
 from ..scenario.sections.cluster_options import KnetKeys
 from ..scenario.sections.tools import CorosyncSettings, CorosyncUse
-from ..scenario.source import FilePosition, Mapping, Node, Scalar
 from ..verdict.acceptance import KNET_PAUSE
 from .path_firewalls import PathFirewalls
 from .resolve.names import Loc
@@ -143,7 +143,7 @@ class _Source:
         if any(
             other.file == where.file
             and (where.line, where.column) < (other.line, other.column) <= (line, other.column)
-            for other in _key_positions(self.variant.written)
+            for other in positions_in(self.variant.written)
         ):
             line = where.line
         code = code or _GAP_CODES[gap.kind]
@@ -495,13 +495,3 @@ def _mismatches(common: _Source, node: _Source, tool: PlanCorosync) -> Iterator[
         reason = "this node's node list differs from the cluster's, which is not modelled"
         line = next((address.line for address in node.audit.addresses), 1)
         yield node.at_gap(Gap(line=line, text="", reason=reason))
-
-
-def _key_positions(node: Node) -> Iterator[FilePosition]:
-    if isinstance(node, Mapping):
-        for key, value in node.entries:
-            yield key.where
-            yield from _key_positions(value)
-    elif not isinstance(node, Scalar):
-        for item in node.items:
-            yield from _key_positions(item)

@@ -87,7 +87,7 @@ def needs_other_seeds(lab: Outcome, history: History) -> bool:
 
 
 def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
-    """Yield a variation for each querier whose first query differs from that of a simultaneous querier.
+    """Yield a variation for each other order of simultaneous queries, at the start or when a link returns.
 
     Hosts answer the first query in its version, and a Linux bridge floods for its max response time.
     A host's querier yields to a bridge only if it has started before the bridge's first query arrives.

@@ -54,21 +54,22 @@ def with_network(variant: LoadedVariant, network: Node) -> LoadedVariant:
 def locate_at_step(problem: Problem, step: Mapping) -> Problem:
     """Return an error of the network after a step, with a position inside that step."""
     position = FilePosition(file=problem.file, line=problem.line, column=problem.column)
-    if position in _positions(step):
+    if position in positions_in(step):
         return problem
     origin = f"{problem.file.name}:{problem.line}"
     return step.where.problem(f"after this step, {origin} is invalid: {problem.message}")
 
 
-def _positions(node: Node) -> Iterator[FilePosition]:
+def positions_in(node: Node) -> Iterator[FilePosition]:
+    """Yield the file positions of a node, and of all keys and values in it."""
     yield node.where
     if isinstance(node, Mapping):
         for key, value in node.entries:
             yield key.where
-            yield from _positions(value)
+            yield from positions_in(value)
     elif isinstance(node, Sequence):
         for item in node.items:
-            yield from _positions(item)
+            yield from positions_in(item)
 
 
 def changed_values(

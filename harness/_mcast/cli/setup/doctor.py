@@ -6,6 +6,7 @@ from dataclasses import asdict
 
 import click
 
+from _mcast.algorithms import group_by
 from _mcast.engine.host_checks import Finding, run_host_checks
 from _mcast.engine.readiness import assess_uses
 from _mcast.errors import ExitCode
@@ -55,10 +56,7 @@ def _format_uses(uses: Sequence[Finding]) -> Iterator[str]:
 
 def _format_checks(checks: Sequence[Finding], *, show_all: bool) -> Iterator[str]:
     """Yield the failed checks, with each impact once, and then list or count the others."""
-    by_impact: dict[str, list[Finding]] = {}
-    for check in checks:
-        if not check.ok:
-            by_impact.setdefault(check.cost, []).append(check)
+    by_impact = group_by((check for check in checks if not check.ok), lambda check: check.cost)
     for impact, failed in by_impact.items():
         for check in failed:
             yield f"NO   {check.name}: {check.detail}"

@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator
 
+from _mcast.algorithms import group_by
 from _mcast.name_matching import format_names
 from _mcast.net.protocols.bridge_table import MAX_BRIDGE_SOURCES
 from _mcast.net.protocols.firewall.packet import LOOPBACK
 from _mcast.net.wire.membership import Address
 from _mcast.plan.snooping_settings import has_snooping, snooping_configurations
-from _mcast.plan.types.model import ActionKind, Cast, FirewallCommand, Plan, PlanHost, PlanStream
+from _mcast.plan.types.model import ActionKind, Cast, Plan, PlanStream
 from _mcast.scenario.sections.bonds import BondMode
 lazy from _mcast.plan.workloads.corosync import PlanCorosync
 lazy from . import router_firewalls
@@ -161,10 +162,7 @@ def _firewalls(plan: Plan) -> Iterator[str]:
 
     If several hosts share a rule set, only the first host is named.
     """
-    carriers: dict[tuple[FirewallCommand, ...], list[PlanHost]] = {}
-    for host in plan.hosts:
-        if host.firewall:
-            carriers.setdefault(host.firewall, []).append(host)
+    carriers = group_by((host for host in plan.hosts if host.firewall), lambda host: host.firewall)
     if not carriers:
         return
     protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})

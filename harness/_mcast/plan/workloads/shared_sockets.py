@@ -7,6 +7,7 @@ address, so it needs exclusive use of its UDP port. This module has no side effe
 from collections.abc import Collection, Iterable, Iterator
 from itertools import product
 
+from _mcast.algorithms import group_by
 from ..types.model import Cast, PlanHost, PlanStream
 from ..types.tools import PlanTool
 lazy from ..resolve.names import ErrorCollector
@@ -18,10 +19,8 @@ def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, froz
     An IPv4 stream with several groups is planned as several numbered streams with the same name. Each of
     these numbers maps to the whole set.
     """
-    by_name: dict[str, list[PlanStream]] = {}
-    for stream in streams:
-        if stream.cast is Cast.MULTICAST and stream.group.version == 4:
-            by_name.setdefault(stream.name, []).append(stream)
+    multicast = (stream for stream in streams if stream.cast is Cast.MULTICAST and stream.group.version == 4)
+    by_name = group_by(multicast, lambda stream: stream.name)
     several = (alike for alike in by_name.values() if len({member.group for member in alike}) > 1)
     return {
         member.number: frozenset(sibling.number for sibling in alike) for alike in several for member in alike

@@ -13,15 +13,7 @@ from _mcast.algorithms import group_by
 from _mcast.analysis.verdicts.availability import merged
 from _mcast.analysis.verdicts.model import Reception
 from ..diagram.model import Diagram
-from ..timeline.model import (
-    Lane,
-    LaneKind,
-    PairTimeline,
-    ReceptionInterval,
-    RunTimeline,
-    StateInterval,
-    SwitchStateKind,
-)
+from ..timeline.model import Lane, LaneKind, PairTimeline, ReceptionInterval, RunTimeline, SwitchStateKind
 from .chart import Axis, Band, Mark, Track, TrackGroup, membership_section, merge_similar
 
 _NAMES = {Reception.ALL: "all", Reception.SOME: "some", Reception.NOTHING: "nothing"}
@@ -76,9 +68,7 @@ class _TrackBuilder:
             name = event.kind.value.replace(" ", "-")
             self._marks[event.lane].append(axis.mark(number, name, event.at_s, event.last_s))
         lane_of = {device: box.name for box in picture.boxes for device in box.devices}
-        self._known: dict[str, list[StateInterval]] = defaultdict(list)
-        for known in story.known:
-            self._known[lane_of.get(known.switch, known.switch)].append(known)
+        self._known = group_by(story.known, lambda known: lane_of.get(known.switch, known.switch))
         self._receptions: dict[str, dict[_Pattern, None]] = defaultdict(dict)
         for pair in story.pairs:
             self._receptions[pair.receiver][pair.is_unicast, pair.spans] = None

@@ -6,7 +6,7 @@ which order hosts join. The rules in this module read the records of that one ru
 
 import math
 from collections.abc import Callable, Iterator
-from functools import cached_property
+from functools import cache, cached_property, partial
 from itertools import product
 
 from _mcast.analysis.observations.history import History
@@ -108,6 +108,7 @@ class RandomOutcomes:
         self._plan = history.plan
         self._losses = tuple(lossy_periods(self._plan))
         self._silences = tuple(_periods(self._plan, lambda impairment: impairment.effective_loss == 1))
+        self._ports_and_starts = cache(partial(_ports_and_starts, history))
         self._configurations = snooping_configurations(self._plan)
 
     def assumptions(
@@ -388,25 +389,32 @@ class RandomOutcomes:
     def _lost_answers(self, response: DelayedUpdate, domain: Domain, delay_s: float) -> tuple[str, float]:
         """Return why a switch can miss the answers to a query, and the time until which it can miss them."""
         update, report = response.update, response.report
-        ports, floods = set(), []
-        for event in self._history.switches.until(update.switch, math.inf):
-            if isinstance(event, TableUpdate) and event.group == update.group:
-                ports.add(event.port)
-            elif isinstance(event, Mode) or (isinstance(event, TableUpdate) and event.table == "querier"):
-                floods.append((event.at_s, event.at_s + delay_s))  # a Linux bridge then floods reports
+        ports, starts_s = self._ports_and_starts(update.switch)
         is_older = report is not None and report.what != f"report v{domain.dialect.records_version}"
-        configs = domain.switches[update.switch].configs if is_older and len(ports) > 1 else ()
+        configs = domain.switches[update.switch].configs if is_older and len(ports[update.group]) > 1 else ()
         if any(config.relay_reports_to is RelayTo.ALL for config in configs):
             return "suppression", math.inf
         # A link that was silent when the answer arrived is not on its path.
         periods = [(start, end) for _, start, end in self._silences if not start <= update.at_s < end]
         cause = "response-time"
         if any(config.floods_reports for config in configs):
-            cause, periods = "suppression", periods + floods
+            cause, periods = "suppression", periods + [(at_s, at_s + delay_s) for at_s in starts_s]
         for query_s in (response.earliest_s, *response.later_queries_s):
             if not any(from_s < query_s + delay_s and query_s < until_s for from_s, until_s in periods):
                 return cause, query_s + delay_s if query_s > response.earliest_s else 0.0
         return cause, math.inf
+
+
+def _ports_and_starts(history: History, switch: str) -> tuple[dict[str, set[str]], list[float]]:
+    """Return each group's ports during a run, and the times from which a Linux bridge floods reports."""
+    ports: dict[str, set[str]] = {}
+    starts_s = []
+    for event in history.switches.until(switch, math.inf):
+        if isinstance(event, Mode) or (isinstance(event, TableUpdate) and event.table == "querier"):
+            starts_s.append(event.at_s)
+        elif isinstance(event, TableUpdate):
+            ports.setdefault(event.group, set()).add(event.port)
+    return ports, starts_s
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:

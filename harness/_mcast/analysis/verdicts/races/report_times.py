@@ -75,7 +75,7 @@ def longest_postponement_s(history: History, switch: str, response_s: float) -> 
 def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
     """Yield the member entries that an answer or a repeated report adds, or whose expiry a report delays."""
     steps_s = sorted({0.0, *(action.at_s for action in history.plan.actions)})
-    joins_s = [action.at_s for action in history.plan.actions if action.kind in _JOINS]
+    joins_s = sorted(action.at_s for action in history.plan.actions if action.kind in _JOINS)
     lag_s = 0.0 if history.is_predicted else history.guard_s + 2 * REPORT_DELAY_S * history.plan.speed
     intervals_s = _membership_intervals_s(history, device, dialect)
     queries_s = _general_queries_s(history, device, dialect)
@@ -108,7 +108,8 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
                 query_s, next_s = queries_s[count - 1], min(queries_s[count:], default=math.inf)
                 retry_s = next_s - query_s if removed_s.get(entry, -math.inf) > query_s else 0.0
                 yield delayed(earliest_s=query_s, report=report, retry_s=retry_s)
-            if report and (join_s := max((at_s for at_s in joins_s if at_s < event.at_s), default=None)):
+            if report and (joined := bisect_right(joins_s, event.at_s)):
+                join_s = joins_s[joined - 1]
                 yield delayed(earliest_s=join_s, latest_s=join_s + _REPETITION_S[dialect, report.what])
 
 

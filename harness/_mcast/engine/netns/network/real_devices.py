@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
+from _mcast.algorithms import group_by
 from _mcast.name_matching import format_names
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.snooping_config import SnoopingConfig
@@ -63,10 +64,8 @@ class RealDevices:
         self._bond_reasons: dict[str, str] = {}
         self.bonds: list[PlanBond] = []
         """The bonds that are kernel bonds, and whose members a step can change."""
-        groups: dict[str, list[PlanSwitch]] = {}
-        for switch in plan.switches:
-            if switch.querier_group and switch.data_plane is DataPlane.LINUX_BRIDGE:
-                groups.setdefault(switch.querier_group, []).append(switch)
+        bridges = (switch for switch in plan.switches if switch.data_plane is DataPlane.LINUX_BRIDGE)
+        groups = group_by((item for item in bridges if item.querier_group), lambda item: item.querier_group)
         for name, vlans in groups.items():
             self._bridge_reasons[name] = self._bridge_obstacle(vlans)
             if not self._bridge_reasons[name]:

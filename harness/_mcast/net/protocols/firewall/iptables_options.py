@@ -7,9 +7,9 @@ especially its protocol, still applies.
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
+from _mcast.text import complete
 from .conditions import Condition, Field, NameCondition, RangeCondition, UnknownMatch, exactly
 from .iptables_extensions import (
     MATCHES,
@@ -196,17 +196,17 @@ class _Reader:
         if self._is_ambiguous(name):
             self._spec.ambiguous.append(name)
         for extension in reversed(self._extensions):
-            if option := _complete(name, extension.known or ()):
+            if option := complete(name, extension.known or ()):
                 self._take_option(extension, option)
                 return
         implicit = _IMPLICIT.get(self._protocol or 0, "")
-        if option := _complete(name, MATCHES.get(implicit) or UNKNOWN_MATCHES.get(implicit, ())):
+        if option := complete(name, MATCHES.get(implicit) or UNKNOWN_MATCHES.get(implicit, ())):
             if option != name:
                 self._spec.ambiguous.append(name)
             self._take_option(self._load(implicit), option)
         elif self._store_unchecked(name):
             pass
-        elif option := _complete(name, _LONG):
+        elif option := complete(name, _LONG):
             self._general(_LONG[option])
         else:
             self._extensions.append(Extension(name, None, [Option(name, negated=self._negated)]))
@@ -430,14 +430,6 @@ class _Reader:
             self._reject(f"--reject-with {reply} requires -p tcp")
         elif reply.startswith("icmp-" if self._version == 6 else "icmp6-"):
             self._reject(f"--reject-with {reply} is not valid for IPv{self._version}")
-
-
-def _complete(prefix: str, options: Collection[str]) -> str:
-    """Return the option that a name or an unambiguous prefix denotes, or an empty string."""
-    if prefix in options:
-        return prefix
-    found = [option for option in options if option.startswith(prefix)]
-    return found[0] if len(found) == 1 else ""
 
 
 def _mark(tokens: tuple[str, ...]) -> tuple[int, int] | None:

@@ -8,6 +8,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from _mcast.text import complete
+
 StatementPath = tuple[str, ...]
 NAVIGATION = "(navigation)"
 """The verb of a command or a banner that has only changed the hierarchy level."""
@@ -56,7 +58,7 @@ class JunosCommand:
                 path += (unit["port"], "unit", unit["unit"])
             elif word in _ABBREVIATIONS:
                 levels = (each for level, each in _KEYWORDS.items() if re.fullmatch(level, " ".join(path)))
-                path += (_complete(word, next(levels, ())),)
+                path += (complete(word, next(levels, ())) or word,)
             else:
                 path += (word,)
         return path
@@ -85,7 +87,7 @@ class JunosSession:
     def interpret(self, text: str) -> JunosCommand:
         """Perform the navigation in a command or a banner, and return what remains to be applied."""
         first, _, rest = text.strip().partition(" ")
-        command = JunosCommand(_complete(first, _VERBS), rest.strip(), self.level)
+        command = JunosCommand(complete(first, _VERBS) or first, rest.strip(), self.level)
         match command.verb, command.words:
             case _ if banner := BANNER.fullmatch(text.strip()):
                 self._levels.append(split_words(banner["path"]))
@@ -93,7 +95,7 @@ class JunosSession:
                 self._levels += [command.path(words)] if words else []
             case "top", ():
                 self._levels = [()]
-            case "top", (word, *_) if _complete(word, _VERBS) != "top":
+            case "top", (word, *_) if complete(word, _VERBS) != "top":
                 return self._at_top(rest)
             case "up", () | (_,) if rest.isdecimal() or not rest:
                 self._up(int(rest[:2] or 1))
@@ -127,12 +129,6 @@ def split_words(text: str) -> tuple[str, ...]:
 def unquoted(word: str) -> str:
     """Return a word without its quotes."""
     return word.strip('"') if word.startswith('"') else word
-
-
-def _complete(word: str, keywords: Sequence[str]) -> str:
-    """Return the only keyword that starts with a word, or the word itself if there is no such keyword."""
-    matches = [keyword for keyword in keywords if keyword.startswith(word)]
-    return matches[0] if len(matches) == 1 else word
 
 
 def _split_options(path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
