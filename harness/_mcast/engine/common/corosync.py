@@ -4,8 +4,10 @@ This module creates the built-in Totem node for each host, and converts the node
 """
 
 import random
+from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from _mcast.analysis.observations.model import ClusterFormed, ClusterLost, ClusterQuorum
 from _mcast.config.cluster import Times
@@ -23,7 +25,6 @@ from _mcast.plan.neighbours import may_change_addresses
 from _mcast.plan.types.model import Plan, PlanHost
 from _mcast.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
 from _mcast.plan.workloads.corosync import PlanCorosync
-from _mcast.scenario.cluster_config.cmap import without_none
 from .builtin_quorum import create_quorum, qnetd_servers
 from .cluster_transport import TRANSPORT_RECORDS, create_transport
 from .event_records import COMMON, EventContext, with_same_fields
@@ -87,8 +88,12 @@ def _ring(times: Times, nodes: int) -> TotemConfig:
         "window": times.window_size,
         "most_messages": times.max_messages,
     }
-    ring = TotemConfig.for_cluster(nodes, **without_none(**scaled))
-    return replace(ring, **without_none(**plain))
+    ring = TotemConfig.for_cluster(nodes, **_given(scaled))
+    return replace(ring, **_given(plain))
+
+
+def _given(values: Mapping[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in values.items() if value is not None}
 
 
 def _formed(event: RingFormed, when: EventContext) -> ClusterFormed:

@@ -17,7 +17,7 @@ from _mcast.analysis.verdicts.model import Status, Verdict
 from _mcast.plan.types.model import ExpectTables, Plan
 from _mcast.scenario.source.duration import format_elapsed
 from _mcast.terminal import wrap_lines
-from _mcast.text import count, one_line
+from _mcast.text import count
 from . import grid
 from .colour import Painter
 
@@ -72,7 +72,7 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
         if verdict.status is not Status.PASSED:
             lines += _block(verdict, painter, width)
     below = [f"{_INDENT}{line}" for line in assumptions]
-    below += [f"{_INDENT}note: {one_line(note)}" for note in collect_notes(verdicts, impairments, remarks)]
+    below += [f"{_INDENT}note: {_one_line(note)}" for note in collect_notes(verdicts, impairments, remarks)]
     below += [f"{_INDENT}{line}" for line in compared.lines]
     lines += wrap_lines(below, width)
     lines += [f"{_INDENT}{line}" for line in hint]
@@ -132,7 +132,7 @@ def describe_verdict(verdict: Verdict) -> list[str]:
 
 def _block(verdict: Verdict, painter: Painter, width: int | None) -> list[str]:
     where = verdict.expectation.where
-    head = f"{where.file}:{where.line}  {one_line(where.text)}"
+    head = f"{where.file}:{where.line}  {_one_line(where.text)}"
     if verdict.status is Status.INCONCLUSIVE:
         head = f"{head}  {painter.status(verdict.status)}"
     is_cause = verdict.status is Status.FAILED and not isinstance(verdict.expectation, ExpectTables)
@@ -142,7 +142,7 @@ def _block(verdict: Verdict, painter: Painter, width: int | None) -> list[str]:
         "cause:": cause,
         "expected:": verdict.expected,
         "got:": verdict.got,
-        "why it matters:": one_line(where.why),
+        "why it matters:": _one_line(where.why),
     }
     labelled = [f"{_INDENT}{label:9} {text}" for label, text in fields.items() if text]
     lines = list(wrap_lines([head, *labelled], width))
@@ -178,3 +178,7 @@ def _footer(plan: Plan, folders: tuple[Path, ...], replay: str) -> list[str]:
     if replay:
         lines.append(f"{_INDENT}replay: {replay}")
     return lines
+
+
+def _one_line(text: str) -> str:
+    return " ".join(line.strip() for line in text.splitlines())

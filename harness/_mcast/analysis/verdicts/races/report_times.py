@@ -1,7 +1,7 @@
 """Finds the changes of snooping tables whose time depends on the random delay of a host's report."""
 
 import math
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import partial
@@ -102,14 +102,15 @@ def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator
         elif kind is CauseKind.REPORT and is_scheduled and report:
             joins[entry] = report
         elif kind is CauseKind.REPORT and not is_scheduled:
-            count = bisect_right(queries_s, event.at_s)
+            count, lost_s = bisect_right(queries_s, event.at_s), removed_s.get(entry, -math.inf)
             delayed = partial(DelayedUpdate, update=event, later_queries_s=queries_s[count:])
             if count:
                 query_s, next_s = queries_s[count - 1], min(queries_s[count:], default=math.inf)
-                retry_s = next_s - query_s if removed_s.get(entry, -math.inf) > query_s else 0.0
+                retry_s = next_s - query_s if lost_s > query_s else 0.0
                 yield delayed(earliest_s=query_s, report=report, retry_s=retry_s)
-            if report and (joined := bisect_right(joins_s, event.at_s)):
-                join_s = joins_s[joined - 1]
+            earlier_s = joins_s[bisect_left(joins_s, lost_s - lag_s) : bisect_right(joins_s, event.at_s)]
+            if report and earlier_s:  # the first report of the last join may have been lost
+                join_s = earlier_s[-1]
                 yield delayed(earliest_s=join_s, latest_s=join_s + _REPETITION_S[dialect, report.what])
 
 
