@@ -82,13 +82,10 @@ def text(
     lines = [f"{answered.name}  {size}"]
     lines += wrap_lines((f"  {number}: {_heading(where)}" for number, where in enumerate(columns, 1)), width)
     head = [axis.path.text for axis in answered.question.axes] + [str(n) for n in range(1, len(columns) + 1)]
-    body = [
-        [
-            truncate(cell, _MAX_CELL_WIDTH)
-            for cell in ([value.text for value in row.setting] + _words(row, len(columns)))
-        ]
-        for row in answered.rows
-    ]
+    body = []
+    for row in answered.rows:
+        cells = [value.text for value in row.setting] + _words(row, len(columns))
+        body.append([truncate(cell, _MAX_CELL_WIDTH) for cell in cells])
     widths = [max(map(len, column)) for column in zip(head, *body, strict=True)]
     lines.append(_line(head, widths))
     painter = Painter(on=colour)
