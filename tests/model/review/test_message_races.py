@@ -48,7 +48,9 @@ def results(folder, text):
     return found
 
 
-@pytest.mark.parametrize(("fast_leave", "expected"), [("on", {"FAILED", "last-reporter"}), ("off", {"PASSED"})])
+@pytest.mark.parametrize(
+    ("fast_leave", "expected"), [("on", {"FAILED", "last-reporter"}), ("off", {"PASSED"})]
+)
 def test_no_seed_passes_because_a_leave_was_suppressed(tmp_path, fast_leave, expected):
     assert results(tmp_path, FAST_LEAVE % fast_leave) == expected
 

@@ -78,7 +78,7 @@ class PlannedFiles:
 
     def add(self, sibling: Member, path: str) -> Member:
         """Add an empty file to the host that has ``sibling``, whose path must be known."""
-        name = sibling.name.removesuffix(sibling.device_path) + path
+        name = (f"/{sibling.name}".removesuffix(sibling.device_path) + path).removeprefix("/")
         self._members[name] = replace(sibling, name=name).at_path(path).with_text("")
         return self._members[name]
 
