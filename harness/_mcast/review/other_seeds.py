@@ -9,8 +9,8 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp
 from _mcast.analysis.verdicts.assumptions import Selector
 from _mcast.analysis.verdicts.model import Status, Verdict
-from _mcast.analysis.verdicts.races.random_outcomes import DEFAULT_RESPONSE_S, lossy_periods
-from _mcast.analysis.verdicts.races.report_times import delayed_updates
+from _mcast.analysis.verdicts.races.member_entries import DEFAULT_RESPONSE_S, MemberEntries
+from _mcast.analysis.verdicts.races.random_outcomes import lossy_periods
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.engine.runner.outcome import Outcome
 from _mcast.engine.runner.predict import predict_or_interrupt
@@ -37,7 +37,6 @@ _DECIDED_BY_KERNEL = frozenset({"bridge-timer", "older-report"})
 """The causes that describe a doubt about the model's Linux bridge, which a lab does not use."""
 _WIDEN = "widen its bound or its time window"
 _ONE_QUERIER = "use one querier, or start one of them later"
-_PROGRAM_START_S = 5.0
 _SEND_JITTER_S = 0.001
 """The time by which a program on an idle host can be late."""
 
@@ -175,7 +174,8 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
     if _has_random_delays(plan):
         return True
     unplanned_s = 0.0 if history.is_predicted else DEFAULT_RESPONSE_S  # a program can be the querier
-    response_s = max((querier.max_response_s for querier in queriers_of(plan)), default=unplanned_s)
+    queriers = queriers_of(plan)
+    response_s = max((querier.max_response_s for querier in queriers), default=unplanned_s)
     if plan.role == VariantRole.FAULT or not response_s:
         return False
     # Only the host that answered the last query sends a leave, so the tables may show no sign of one.
@@ -183,17 +183,14 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
     for name, config in dict.fromkeys(snooping_configurations(plan)):
         if not config.snooping:
             continue
-        times_s = (item.update.at_s for item in delayed_updates(history, name, config.dialect))
-        if has_leave or any(at_s > 0 and not _follows_program_start(history, at_s) for at_s in times_s):
+        is_tight = 0 < config.membership_interval_s < longest_query_gap_s(history, name) + 2 * response_s
+        if has_leave or (is_tight and name not in plan.real_switches):
             return True
-        if 0 < config.membership_interval_s < longest_query_gap_s(history, name) + 2 * response_s:
+        if MemberEntries(history, name, config.dialect, queriers).has_uncertainty:
             return True
     return False
 
 
-def _follows_program_start(history: History, at_s: float) -> bool:
-    """Return whether a table change is probably a program's join, which the plan does not contain."""
-    return any(0 <= at_s - item.started.at_s < _PROGRAM_START_S for item in history.programs.executions)
 
 
 def _has_random_delays(plan: Plan) -> bool:

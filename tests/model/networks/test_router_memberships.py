@@ -121,7 +121,7 @@ def test_hellos_keep_the_router_port_after_a_lost_election(tmp_path, learns, sta
     assert predict(tmp_path, routed_scenario(switch=switch, duration="900s"), "members")[0] is status
 
 
-@pytest.mark.parametrize(("from_s", "codes"), [(69.9, {AssumptionCode.RANDOM_OUTCOME}), (71, set())])
+@pytest.mark.parametrize(("from_s", "codes"), [(68.9, {AssumptionCode.RANDOM_OUTCOME}), (71, set())])
 def test_router_relearns_its_members_within_the_response_time_after_link_up(tmp_path, from_s, codes):
     written = routed_scenario(
         timeline=[{"at": "50s", "link_down": "r1.eth1"}, {"at": "60s", "link_up": "r1.eth1"}],

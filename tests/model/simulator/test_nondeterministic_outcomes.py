@@ -390,7 +390,7 @@ def test_queries_after_a_leave_depend_on_the_last_reporter(version, causes):
 @pytest.mark.parametrize(("start", "causes"), [("10s", ["expiry-order"]), ("25s", [])])
 def test_lossless_change_to_flooding_depends_on_the_order_of_expiry(start, causes):
     network = one_switch("profile: class-b, membership_interval: 20s")
-    verdict = verdict_of(network, STREAM.replace("10/s", "20/m"), f"deliver: s, from: {start}, result: all")
+    verdict = verdict_of(network, STREAM.replace("10/s", "30/m"), f"deliver: s, from: {start}, result: all")
     assert random_causes(verdict) == causes
 
 

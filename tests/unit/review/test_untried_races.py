@@ -52,13 +52,27 @@ def as_recorded_by_a_lab(record):
     return record
 
 
+def with_renewals(records):
+    """Add the answers that only renew an entry, which a lab records but the model omits."""
+    reports, members = {}, set()
+    for record in records:
+        yield record
+        if isinstance(record, TableUpdate) and record.table == "member":
+            (members.add if record.present else members.discard)((record.switch, record.port))
+        elif isinstance(record, Igmp) and record.what.startswith("report"):
+            reports[record.switch, record.port] = record
+        elif isinstance(record, Igmp) and record.what == "query" and record.at_s > 0:
+            places = (place for place in members if place[0] == record.switch)
+            yield from (replace(reports[place], at_s=record.at_s + 1) for place in places)
+
+
 def passing_lab(steps, window, scenario=SCENARIO):
     """Return the first passing run of the model, in the form that a lab would record it."""
     runs = (predict(planned(steps, window, seed, scenario)[1]) for seed in range(1, 20))
     run = next(item for item in runs if item.outcome.status is Status.PASSED)
     verdicts = tuple(replace(verdict, assumptions=()) for verdict in run.outcome.verdicts)
     lab = replace(run.outcome, backend="virtual", virtual=False, verdicts=verdicts)
-    return lab, History(map(as_recorded_by_a_lab, run.records), lab.plan), run.outcome
+    return lab, History(map(as_recorded_by_a_lab, with_renewals(run.records)), lab.plan), run.outcome
 
 
 @pytest.mark.parametrize(

@@ -5,10 +5,11 @@ sender and receiver, so that they can be counted with ``bytes.count``. This modu
 does not depend on expectations.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
+from itertools import chain, product
 
 from _mcast.plan.neighbours import resolved_in_earlier_release
 from _mcast.plan.types.model import Cast, Plan, PlanStream
@@ -55,8 +56,8 @@ from .multicast import MulticastLog, MulticastRecord
 from .probe_log import ToolLog
 from .program_log import ProgramLog
 from .program_records import ProgramRecord
-from .schedule import first_due, near
-from .spans import Spans, normalise
+from .schedule import due, first_due, near
+from .spans import Periods, Spans, normalise
 from .switch_log import SwitchLog
 
 GUARD_REAL_S = 0.001
@@ -298,6 +299,18 @@ class History:
         )
         return other
 
+    def with_outages(self, streams: Iterable[int], outages: Mapping[str, Periods]) -> History:
+        """Return a copy in which each host loses the datagrams that some streams send in its outages."""
+        other = copy(self)
+        other._flows = dict(self._flows)
+        for stream in map(self.plan.stream, streams):
+            lost = {host: [due(stream, *period) for period in periods] for host, periods in outages.items()}
+            for key in product((stream.number,), stream.senders):
+                flow = self._flows[key]
+                heard, flooded = _without(flow.heard, lost), _without(flow.flooded, lost)
+                other._flows[key] = replace(flow, heard=heard, flooded=flooded)
+        return other
+
     def contested(self, stream: int) -> Spans:
         """Return the ranges of datagrams that were scheduled at almost the same time as a timeline step.
 
@@ -373,3 +386,11 @@ class History:
         """
         told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
         return tuple(record for record in self.impairments if record.at_s - record.late_s <= told_s)
+
+
+def _without(rows: dict[str, bytearray], lost: Mapping[str, list[Spans]]) -> dict[str, bytearray]:
+    rows = {host: row.copy() if host in lost else row for host, row in rows.items()}
+    for host, row in rows.items():
+        for start, end in chain.from_iterable(lost.get(host, ())):
+            row[start:end] = bytes(len(row[start:end]))
+    return rows

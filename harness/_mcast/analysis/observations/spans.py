@@ -8,11 +8,14 @@ from collections.abc import Iterable
 
 Spans = tuple[tuple[int, int], ...]
 """A set of datagram numbers, stored as disjoint half-open ranges in ascending order."""
+Periods = tuple[tuple[float, float], ...]
+"""A set of times in the same form."""
+type _Ranges[T] = tuple[tuple[T, T], ...]
 
 
-def normalise(ranges: Iterable[tuple[int, int]]) -> Spans:
+def normalise[T: float](ranges: Iterable[tuple[T, T]]) -> _Ranges[T]:
     """Normalise ranges: sort them, merge those that touch or overlap, and drop empty ranges."""
-    found: list[tuple[int, int]] = []
+    found: list[tuple[T, T]] = []
     for start, end in sorted(ranges):
         if start >= end:
             continue
@@ -23,9 +26,9 @@ def normalise(ranges: Iterable[tuple[int, int]]) -> Spans:
     return tuple(found)
 
 
-def intersect(left: Spans, right: Spans) -> Spans:
+def intersect[T: float](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
     """Return the intersection of two sets of spans."""
-    found: list[tuple[int, int]] = []
+    found: list[tuple[T, T]] = []
     i = j = 0
     while i < len(left) and j < len(right):
         start = max(left[i][0], right[j][0])
@@ -39,9 +42,9 @@ def intersect(left: Spans, right: Spans) -> Spans:
     return tuple(found)
 
 
-def subtract(left: Spans, right: Spans) -> Spans:
+def subtract[T: float](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
     """Return the parts of ``left`` that are not in ``right``."""
-    found: list[tuple[int, int]] = []
+    found: list[tuple[T, T]] = []
     for start, end in left:
         at = start
         for out_start, out_end in right:

@@ -80,7 +80,7 @@ class Domain:
         }
         self._networks = networks_until(plan, evaluated.until_s)
         self._names: set[str] = set()
-        self._ports: dict[str, set[str]] = {}
+        self.egress_ports: dict[str, set[str]] = {}
         hosts: dict[str, PlanHost] = {}
         for network in self._networks:
             starts = {network.host(name).switch for name in evaluated.senders if self.groups}
@@ -90,7 +90,7 @@ class Domain:
             hosts.update((host.name, host) for host in network.hosts if host.switch in names)
             if self.groups:
                 for name, ports in egress_ports(network, evaluated.senders, evaluated.receivers).items():
-                    self._ports.setdefault(name, set()).update(ports)
+                    self.egress_ports.setdefault(name, set()).update(ports)
         self._hosts = list(hosts.values())
 
     def depends_on(self, name: str, setting: str) -> bool:
@@ -147,13 +147,13 @@ class Domain:
             switch.name: _Switch(
                 name=switch.name,
                 configs=(switch.behaviour[self.dialect], *changes.get(switch.name, ())),
-                on_path=bool(self._ports.get(switch.name)),
+                on_path=bool(self.egress_ports.get(switch.name)),
                 is_native=switch.data_plane is not DataPlane.EMULATED and not self._history.is_predicted,
                 did=replay(
                     self._history.switches.until(switch.name, max(until_s, 0.0)),
                     self.dialect.value,
                     groups,
-                    self._ports.get(switch.name, ()),
+                    self.egress_ports.get(switch.name, ()),
                     self._evaluated.from_s + self._evaluated.tolerated_s,
                 ),
             )

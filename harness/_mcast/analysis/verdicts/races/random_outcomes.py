@@ -5,12 +5,13 @@ which order hosts join. The rules in this module read the records of that one ru
 """
 
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache, cached_property, partial
 from itertools import product
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Mode, QueueLoad, TableUpdate
+from _mcast.analysis.observations.spans import Periods, intersect
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import Unregistered
@@ -38,9 +39,11 @@ from _mcast.scenario.profiles import DataPlane
 from _mcast.verdict.counterexamples import as_counterexample
 lazy from _mcast.analysis.explanation import explain
 from ..defaults.vendor_defaults import Domain, Evaluated
+from ..model import Status
 from ..pairs import Pair, select
 from .kernel_races import depends_on_bond_return, depends_on_bridge_race, may_omit_older_member
-from .report_times import DelayedUpdate, delayed_updates, longest_postponement_s
+from .member_entries import Bounds, MemberEntries
+lazy from ..judge import evaluate_expectation
 
 HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
@@ -52,9 +55,10 @@ _LINK_CHANGES = (
     ActionKind.RESTART_NODE,
     ActionKind.TOPOLOGY_CHANGE,
 )
+_RECURRING = frozenset({"suppression", "postponed-report", "late-renewal"})
+"""The causes that can interrupt a tool's traffic after each query, whatever the times of its expectation."""
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
-DEFAULT_RESPONSE_S = 10.0
 _REASONS = {
     "loss": "a link drops datagrams at random, and the expectation leaves too little margin for that",
     "competing-senders": "the timing of competing senders decides which datagrams a full queue drops, and "
@@ -107,8 +111,7 @@ class RandomOutcomes:
         self._history = history
         self._plan = history.plan
         self._losses = tuple(lossy_periods(self._plan))
-        self._silences = tuple(_periods(self._plan, lambda impairment: impairment.effective_loss == 1))
-        self._ports_and_starts = cache(partial(_ports_and_starts, history))
+        self._members = cache(partial(MemberEntries, history))
         self._configurations = snooping_configurations(self._plan)
 
     def assumptions(
@@ -126,7 +129,6 @@ class RandomOutcomes:
                 causes.append("lost-reports")
             if self._depends_on_join_order(evaluated, domain):
                 causes.append("join-order")
-            causes += self._renewal_races(evaluated, domain)
             has_race = depends_on_bridge_race(self._plan, evaluated, domain)
             if has_race or self._depends_on_bridge_timers(expectation, evaluated, domain):
                 causes.append("bridge-timer")
@@ -290,20 +292,6 @@ class RandomOutcomes:
                 return True
         return False
 
-    def _renewal_races(self, evaluated: Evaluated, domain: Domain) -> Iterator[str]:
-        """Yield the reasons why a membership can expire before the report that renews it."""
-        timers = {(querier.query_interval_s, querier.max_response_s) for querier in domain.queriers}
-        for (name, config), (interval_s, response_s) in product(self._configurations, timers):
-            timeout_s = config.membership_interval_s
-            is_active = domain.groups and config.snooping and config.dialect is domain.dialect
-            if is_active and 0 < timeout_s < evaluated.until_s and _is_relevant(name, evaluated, domain):
-                if abs(timeout_s - interval_s) < response_s:
-                    yield "late-renewal"
-                if config.dialect is Dialect.MLD:
-                    postponement_s = longest_postponement_s(self._history, name, response_s)
-                    if postponement_s > max(response_s, timeout_s - response_s):
-                        yield "postponed-report"
-
     def _depends_on_bridge_timers(
         self, expectation: Expectation, evaluated: Evaluated, domain: Domain
     ) -> bool:
@@ -334,87 +322,48 @@ class RandomOutcomes:
     def _response_races(
         self, expectation: Expectation, evaluated: Evaluated, domain: Domain
     ) -> Iterator[str]:
-        groups = set(map(str, domain.groups))
-        responses = [response for response in self._responses if response.update.group in groups]
-        if not responses:
-            return
-        delay_s = max((querier.max_response_s for querier in domain.queriers), default=DEFAULT_RESPONSE_S)
-        for response in responses:
-            update = response.update
-            postponement_s = response.postponement_s(delay_s)
-            latest_s = response.latest_s or response.earliest_s + postponement_s + delay_s
-            if update.at_s > latest_s or response.earliest_s > evaluated.until_s:
-                continue
-            is_router = update.switch in domain.following_routers
-            if not is_router and not _is_relevant(update.switch, evaluated, domain):
-                continue
-            deadlines_s = _deadlines_s(expectation, evaluated, update)
-            if any(response.earliest_s < at_s < latest_s + response.retry_s for at_s in deadlines_s):
-                yield "postponed-report" if postponement_s > delay_s else "response-time"
-            if is_router:
-                continue
-            if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):
-                yield "expiry-order"
-            if update.present:
-                cause, until_s = self._lost_answers(response, domain, delay_s)
-                if evaluated.from_s < until_s:
+        """Yield the causes of the uncertain member entries that can reverse a pass."""
+        subject = getattr(expectation, "subject", None)
+        deadlines_s = _deadlines_s(expectation, evaluated)
+        outages: dict[str, Periods] = {}
+        causes: dict[str, None] = {}
+        for place, periods, entries in self._uncertain_ports(evaluated, domain):
+            for from_s, until_s in periods:
+                if until_s <= evaluated.from_s or evaluated.until_s <= from_s:
+                    continue
+                cause = _cause_of(((from_s, until_s),), entries)
+                causes[cause] = None
+                is_crossed = any(from_s < at_s < until_s for at_s in deadlines_s)
+                if is_crossed or (subject is None and cause in _RECURRING):
                     yield cause
+            for host in self._hosts_by_place.get(place, evaluated.receivers):
+                outages[host] = outages.get(host, ()) + periods
+        if subject is not None and causes:
+            worst_case = self._history.with_outages(subject.streams, outages)
+            if evaluate_expectation(worst_case, expectation).status is not Status.PASSED:
+                yield from causes
+
+    def _uncertain_ports(
+        self, evaluated: Evaluated, domain: Domain
+    ) -> Iterator[tuple[tuple[str, str], Periods, Iterable[Bounds]]]:
+        """Yield each evaluated port, the periods in which it depends on the delays, and its group's entries."""
+        devices = [name for name in domain.switches if _is_relevant(name, evaluated, domain)]
+        for device, group in product((*devices, *domain.following_routers), sorted(map(str, domain.groups))):
+            members = self._members(device, domain.dialect, tuple(domain.queriers))
+            entries = members.of(group)
+            found = members.uncertain_forwarding(group, sorted(domain.egress_ports.get(device, entries)))
+            if device in evaluated.inspected:
+                found = ((port, bounds.uncertain) for port, bounds in entries.items())
+            yield from (((device, port), periods, entries.values()) for port, periods in found if periods)
 
     @cached_property
-    def _responses(self) -> list[DelayedUpdate]:
-        responses: list[DelayedUpdate] = []
-        devices = (*(switch.name for switch in self._plan.switches), *following_interfaces(self._plan.routes))
-        for device, dialect in product(devices, Dialect):
-            responses += delayed_updates(self._history, device, dialect)
-        return responses
-
-    @cached_property
-    def _expiring_ports(self) -> dict[tuple[str, str], set[str]]:
-        """The ports whose membership expires after a delayed report, by switch and group."""
-        ports: dict[tuple[str, str], set[str]] = {}
-        for response in self._responses:
-            update = response.update
-            if not update.present:
-                ports.setdefault((update.switch, update.group), set()).add(update.port)
-        return ports
-
-    def _needs_to_expire_last(self, expectation: Expectation, update: TableUpdate, domain: Domain) -> bool:
-        """Return whether lossless delivery needs flooding to begin when one of several entries expires."""
-        if update.present or not isinstance(expectation, ExpectDelivery) or expectation.loss_at_most > 0:
-            return False
-        configs = domain.switches[update.switch].configs
-        floods = any(config.unregistered is Unregistered.FLOOD for config in configs)
-        return floods and len(self._expiring_ports[update.switch, update.group]) > 1
-
-    def _lost_answers(self, response: DelayedUpdate, domain: Domain, delay_s: float) -> tuple[str, float]:
-        """Return why a switch can miss the answers to a query, and the time until which it can miss them."""
-        update, report = response.update, response.report
-        ports, starts_s = self._ports_and_starts(update.switch)
-        is_older = report is not None and report.what != f"report v{domain.dialect.records_version}"
-        configs = domain.switches[update.switch].configs if is_older and len(ports[update.group]) > 1 else ()
-        if any(config.relay_reports_to is RelayTo.ALL for config in configs):
-            return "suppression", math.inf
-        # A link that was silent when the answer arrived is not on its path.
-        periods = [(start, end) for _, start, end in self._silences if not start <= update.at_s < end]
-        cause = "response-time"
-        if any(config.floods_reports for config in configs):
-            cause, periods = "suppression", periods + [(at_s, at_s + delay_s) for at_s in starts_s]
-        for query_s in (response.earliest_s, *response.later_queries_s):
-            if not any(from_s < query_s + delay_s and query_s < until_s for from_s, until_s in periods):
-                return cause, query_s + delay_s if query_s > response.earliest_s else 0.0
-        return cause, math.inf
+    def _hosts_by_place(self) -> dict[tuple[str, str], tuple[str]]:
+        return {(host.switch, host.port): (host.name,) for host in self._plan.hosts}
 
 
-def _ports_and_starts(history: History, switch: str) -> tuple[dict[str, set[str]], list[float]]:
-    """Return each group's ports during a run, and the times from which a Linux bridge floods reports."""
-    ports: dict[str, set[str]] = {}
-    starts_s = []
-    for event in history.switches.until(switch, math.inf):
-        if isinstance(event, Mode) or (isinstance(event, TableUpdate) and event.table == "querier"):
-            starts_s.append(event.at_s)
-        elif isinstance(event, TableUpdate):
-            ports.setdefault(event.group, set()).add(event.port)
-    return ports, starts_s
+def _cause_of(periods: Periods, entries: Iterable[Bounds]) -> str:
+    causes = (cause for entry in entries for cause, own in entry.causes.items() if intersect(periods, own))
+    return next(causes, "response-time")
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:
@@ -461,15 +410,12 @@ def _is_relevant(switch: str, evaluated: Evaluated, domain: Domain) -> bool:
     return switch in domain.switches and (domain.switches[switch].on_path or switch in evaluated.inspected)
 
 
-def _deadlines_s(expectation: Expectation, evaluated: Evaluated, update: TableUpdate) -> tuple[float, ...]:
-    """Return the times of an expectation that a table change must not cross."""
-    if isinstance(expectation, ExpectDelivery) and expectation.loss_at_least == 0:
-        return (evaluated.from_s if update.present else evaluated.until_s,)
-    if isinstance(expectation, ExpectHeal):
-        return expectation.by_s, evaluated.until_s
+def _deadlines_s(expectation: Expectation, evaluated: Evaluated) -> tuple[float, ...]:
+    """Return the times that a table change must not cross. Expectations that only limit a loss have none."""
     if isinstance(expectation, ExpectStop):
         return expectation.earliest_s, expectation.latest_s
-    return evaluated.from_s, evaluated.until_s
+    is_lossless = isinstance(expectation, ExpectDelivery) and expectation.loss_at_least == 0
+    return () if is_lossless or isinstance(expectation, ExpectHeal) else (evaluated.from_s, evaluated.until_s)
 
 
 def _has_margin(expectation: Expectation, pair: Pair, plan: Plan) -> bool:

@@ -1,153 +1,112 @@
-"""Finds the changes of snooping tables whose time depends on the random delay of a host's report."""
+"""Find the period in which each report of a run could have arrived with another random delay."""
 
 import math
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property
+from itertools import pairwise
+from operator import attrgetter
 
+from _mcast.algorithms import group_by
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host import REPORT_DELAY_S
-from _mcast.plan.types.model import ActionKind
 
-_REPETITION_S = {
-    (Dialect.IGMP, "report v1"): 10.0,
-    (Dialect.IGMP, "report v2"): 10.0,
-    (Dialect.IGMP, "report v3"): 1.0,
-    (Dialect.MLD, "report v1"): 30.0,
-    (Dialect.MLD, "report v2"): 1.0,
-}
-"""The time after a join within which Linux repeats its report, by the type of the report.
+_REPETITION_S = {(Dialect.IGMP, True): 10.0, (Dialect.MLD, True): 30.0}
+"""The time after a join within which Linux repeats an older report. It repeats other reports within 1 s.
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
-_JOINS = frozenset({ActionKind.JOIN, ActionKind.RESTART_NODE})
 _NEGLIGIBLE_PROBABILITY = 0.001
+TIME = attrgetter("at_s")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class DelayedUpdate:
-    """A table change that follows from a report, and the period in which it can occur.
+@dataclass(frozen=True, slots=True)
+class Report:
+    """A report that has added or renewed a member entry, and the period in which it could have arrived.
 
-    ``latest_s`` is None for the response to a query, where the querier's maximum response time applies.
+    The period of a join has no length, but the host repeats the report for ``repetition_s``.
     """
 
-    update: TableUpdate
+    at_s: float
     earliest_s: float
-    latest_s: float | None = None
-    report: Igmp | None = None
-    later_queries_s: tuple[float, ...] = ()
-    retry_s: float = 0.0
-    """The time until the next query, if the entry was removed after the query, so an early report is lost."""
-
-    def postponement_s(self, response_s: float) -> float:
-        """Return the time by which queries within the max response time can plausibly delay the change."""
-        restarts_s = self.later_queries_s if _is_mldv2_report(self.report) else ()
-        return _postponement_s(self.earliest_s, restarts_s, response_s)
+    latest_s: float
+    repetition_s: float
+    is_older: bool
+    is_postponed: bool = False
 
 
-def _is_mldv2_report(event: object) -> bool:
-    return isinstance(event, Igmp) and (event.protocol, event.what) == ("mld", "report v2")
+class ReportTimes:
+    """The reports of one protocol that a switch or a router interface has received."""
 
+    def __init__(self, history: History, device: str, dialect: Dialect, response_s: float) -> None:
+        self._history, self._device, self._dialect, self._response_s = history, device, dialect, response_s
+        self.lag_s = history.guard_s + 2 * REPORT_DELAY_S * (1 if history.is_predicted else history.plan.speed)
+        """The time within which a report or a table change follows its trigger."""
+        events = history.switches.until(device, math.inf)
+        messages = [item for item in events if isinstance(item, Igmp) and item.protocol == dialect.value]
+        self._queries = group_by((item for item in messages if item.what == "query"), attrgetter("group"))
+        reports = (item for item in messages if item.what.startswith("report"))
+        self._reports = group_by(reports, attrgetter("port", "group"))
+        # The model records only the reports that change a table, and a router records none.
+        self._is_complete = not history.is_predicted and bool(self._reports)
+        self._newest = f"report v{dialect.records_version}"
 
-def _postponement_s(first_s: float, restarts_s: Iterable[float], response_s: float) -> float:
-    query_s, probability = first_s, 1.0
-    for next_s in restarts_s:
-        probability *= 1 - (next_s - query_s) / response_s
-        if probability < _NEGLIGIBLE_PROBABILITY:
-            break
-        query_s = next_s
-    return query_s - first_s
-
-
-def longest_postponement_s(history: History, switch: str, response_s: float) -> float:
-    """Return the longest time by which the queries at a switch can plausibly postpone an MLDv2 report."""
-    if not any(map(_is_mldv2_report, history.switches.until(switch, math.inf))):
-        return 0.0
-    queries_s = _general_queries_s(history, switch, Dialect.MLD)
-    delays_s = (_postponement_s(at_s, queries_s[index:], response_s) for index, at_s in enumerate(queries_s))
-    return max(delays_s, default=0.0)
-
-
-def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
-    """Yield the member entries that an answer or a repeated report adds, or whose expiry a report delays."""
-    steps_s = sorted({0.0, *(action.at_s for action in history.plan.actions)})
-    joins_s = sorted(action.at_s for action in history.plan.actions if action.kind in _JOINS)
-    lag_s = 0.0 if history.is_predicted else history.guard_s + 2 * REPORT_DELAY_S * history.plan.speed
-    intervals_s = _membership_intervals_s(history, device, dialect)
-    queries_s = _general_queries_s(history, device, dialect)
-    reports: dict[tuple[str, str], Igmp] = {}
-    joins: dict[tuple[str, str], Igmp] = {}
-    removed_s: dict[tuple[str, str], float] = {}
-    for event in history.switches.until(device, math.inf):
-        if not isinstance(event, Igmp | TableUpdate) or event.protocol != dialect.value:
-            continue
-        entry = (event.port, event.group)
-        if isinstance(event, Igmp):
-            if (dialect, event.what) in _REPETITION_S:
-                reports[entry] = event
-            continue
-        is_scheduled = event.at_s <= 0 or event.at_s <= steps_s[bisect_right(steps_s, event.at_s) - 1] + lag_s
+    def reports_of(self, updates: list[TableUpdate], interval_s: float) -> list[Report]:
+        """Return the reports of the entry with the given changes and membership interval, in order."""
+        port, group = updates[0].port, updates[0].group
+        queries_s = sorted(item.at_s for key in ("", group) for item in self._queries.get(key, ()))
         # The record of a report for several groups names none of them.
-        candidates = filter(None, (reports.get(entry), reports.get((event.port, ""))))
-        report = max(candidates, key=lambda item: item.at_s, default=None) if event.group else None
-        kind = _cause_of(event, report, min(intervals_s, default=0.0) - lag_s)
-        if not event.present:
-            removed_s[entry] = event.at_s
-        if kind is CauseKind.MEMBER_AGED:
-            yield from _expiries(event, joins.pop(entry, None), queries_s, intervals_s)
-        elif kind is CauseKind.REPORT and is_scheduled and report:
-            joins[entry] = report
-        elif kind is CauseKind.REPORT and not is_scheduled:
-            count, lost_s = bisect_right(queries_s, event.at_s), removed_s.get(entry, -math.inf)
-            delayed = partial(DelayedUpdate, update=event, later_queries_s=queries_s[count:])
-            if count:
-                query_s, next_s = queries_s[count - 1], min(queries_s[count:], default=math.inf)
-                retry_s = next_s - query_s if lost_s > query_s else 0.0
-                yield delayed(earliest_s=query_s, report=report, retry_s=retry_s)
-            earlier_s = joins_s[bisect_left(joins_s, lost_s - lag_s) : bisect_right(joins_s, event.at_s)]
-            if report and earlier_s:  # the first report of the last join may have been lost
-                join_s = earlier_s[-1]
-                yield delayed(earliest_s=join_s, latest_s=join_s + _REPETITION_S[dialect, report.what])
+        messages = [item for key in (group, "") for item in self._reports.get((port, key), ())]
+        received = sorted((item.at_s, item.what != self._newest) for item in messages)
+        if not self._is_complete:
+            received = received or [(update.at_s, False) for update in updates if update.present]
+            expiries_s = [item.at_s for item in updates if item.cause.kind is CauseKind.MEMBER_AGED]
+            for query_s in queries_s:  # a query was answered unless the entry has expired too early for that
+                if bisect_left(expiries_s, query_s) == bisect_left(expiries_s, query_s + interval_s):
+                    received.append((query_s + self._response_s / 2, received[-1][1]))
+        reports = []
+        for at_s, is_older in sorted(received):
+            count = bisect_right(updates, at_s + self.lag_s, key=TIME)
+            entry = updates[count - 1]
+            # An older report does not renew a list of sources.
+            if count and entry.present and not (is_older and entry.filter.startswith("include")):
+                reports.append(self._report(at_s, queries_s, is_older=is_older))
+        return reports
 
+    def _report(self, at_s: float, queries_s: list[float], *, is_older: bool) -> Report:
+        repetition_s = _REPETITION_S.get((self._dialect, is_older), 1.0)
+        trigger_s = self._triggers_s[bisect_right(self._triggers_s, max(at_s, 0.0)) - 1]
+        if at_s <= trigger_s + self.lag_s:
+            return Report(at_s, at_s, at_s, repetition_s, is_older)
+        first = bisect_left(queries_s, at_s - self._response_s - self.lag_s)
+        if first <= (last := bisect_right(queries_s, at_s) - 1):
+            is_restarted = self._dialect is Dialect.MLD and not is_older
+            postponement_s = self._postponement_s(queries_s, last) if is_restarted else 0.0
+            latest_s = queries_s[last] + postponement_s + self._response_s
+            return Report(at_s, queries_s[first], latest_s, 0.0, is_older, postponement_s > self._response_s)
+        if at_s <= trigger_s + repetition_s + self.lag_s:
+            return Report(at_s, trigger_s, trigger_s + repetition_s, 0.0, is_older)
+        return Report(at_s, at_s, at_s, repetition_s, is_older)
 
-def _cause_of(update: TableUpdate, report: Igmp | None, interval_s: float) -> CauseKind:
-    """Return the cause of a change. For a Linux bridge in a lab, infer it from the entry's last report."""
-    if update.cause.kind is not CauseKind.READ_FROM_LINUX_BRIDGE or report is None:
-        return update.cause.kind
-    if update.present:
-        return CauseKind.REPORT
-    return CauseKind.MEMBER_AGED if update.at_s >= report.at_s + interval_s else update.cause.kind
+    @cached_property
+    def _triggers_s(self) -> list[float]:
+        """The times at which a host can report without a query: the start, the steps and programs' joins."""
+        times_s = [0.0, *(step.at_s for step in self._history.steps)]
+        for log in self._history.multicast.values():
+            for before, sample in pairwise((log.sample_at(-math.inf), *log.samples)):
+                if not set(sample.groups) <= set(before.groups):  # the report has triggered the sample
+                    times_s.append(max(sample.previous_s, sample.at_s - self.lag_s / 2))
+        return sorted(times_s)
 
-
-def _general_queries_s(history: History, device: str, dialect: Dialect) -> tuple[float, ...]:
-    messages = (event for event in history.switches.until(device, math.inf) if isinstance(event, Igmp))
-    queries = (item for item in messages if (item.protocol, item.what) == (dialect.value, "query"))
-    return tuple(sorted(query.at_s for query in queries))
-
-
-def _expiries(
-    update: TableUpdate, join: Igmp | None, queries_s: tuple[float, ...], intervals_s: list[float]
-) -> Iterator[DelayedUpdate]:
-    """Relate an expiry to the last query before the entry's last report, and to the entry's join."""
-    for interval_s in intervals_s:
-        if count := bisect_right(queries_s, update.at_s - interval_s):
-            yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + interval_s)
-        if join is not None:
-            earliest_s = join.at_s + interval_s
-            latest_s = earliest_s + _REPETITION_S[Dialect(join.protocol), join.what]
-            yield DelayedUpdate(update=update, earliest_s=earliest_s, latest_s=latest_s)
-
-
-def _membership_intervals_s(history: History, device: str, dialect: Dialect) -> list[float]:
-    """Return every membership interval that a switch or a router interface has during the run."""
-    plan = history.plan
-    if any(route.goes_out == device for route in plan.routes):
-        querier = plan.host(device).querier.get(dialect)
-        return [] if querier is None else [querier.config.membership_interval_s]
-    behaviours = [action.behaviour for action in plan.actions if action.target == device]
-    behaviours.append(plan.switch(device).behaviour)
-    return sorted({item[dialect].membership_interval_s for item in behaviours if dialect in item})
+    def _postponement_s(self, queries_s: list[float], first: int) -> float:
+        """Return the time by which later queries can plausibly postpone the answer to the query ``first``."""
+        last, probability = first, 1.0
+        while last + 1 < len(queries_s):
+            probability *= 1 - (queries_s[last + 1] - queries_s[last]) / self._response_s
+            if probability < _NEGLIGIBLE_PROBABILITY:
+                break
+            last += 1
+        return queries_s[last] - queries_s[first]
