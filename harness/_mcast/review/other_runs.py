@@ -19,7 +19,7 @@ from .older_kernels import find_failing_kernels
 from .other_defaults import find_failing_defaults
 from .other_seeds import find_failing_seeds, find_untried_races, needs_other_seeds
 from .stp_ports import find_omitted_stp_effects
-from .variations import Variations, without_command
+from .variations import Variations, without_command, without_software
 lazy from .repetitions import with_repetitions
 
 
@@ -43,36 +43,43 @@ def with_failing_run(
     """
     if outcome.counterexamples or outcome.review.refutes_fix:
         return outcome
+    needs_labs = False
+    if variations is None:
+        findings = find_untried_races(outcome, history, None)
+    elif prediction is not None and is_predictable(outcome):
+        findings = _find_failing_runs(outcome, history, prediction, variations)
+    else:
+        simpler = predict_or_interrupt(without_software(variations.plan))
+        needs_labs = prediction is None and needs_other_seeds(outcome, history, simpler.outcome)
+        findings = _find_without_software(outcome, history, simpler, variations.for_model())
     found: dict[object, Assumption] = {}
-    for finding in _find_failing_runs(outcome, history, prediction, variations):
+    for finding in findings:
         shown = finding if variations and variations.planner is None else without_command(finding)
         found.setdefault((finding.code, subjects_of(finding)), shown)
         if unaccepted((finding,), outcome.plan.accepted):
             break
-    needs_labs = prediction is None and variations is not None and needs_other_seeds(outcome, history)
     doubts = (*outcome.review.doubts, *found.values())
     return replace(outcome, review=replace(outcome.review, doubts=doubts, needs_other_seeds=needs_labs))
 
 
-def _find_failing_runs(
-    outcome: Outcome, observed: History, prediction: Prediction | None, variations: Variations | None
+def _find_without_software(
+    lab: Outcome, observed: History, simpler: Prediction, variations: Variations
 ) -> Iterator[Assumption]:
-    if variations is None:
-        yield from find_untried_races(outcome, observed, None)
-        return
-    if prediction is None or not is_predictable(outcome):  # the model cannot reproduce the lab
-        yield from find_omitted_stp_effects(outcome.plan, observed)
-        variations = variations.for_model()
-        yield from find_failing_bond_timers(variations)
-        simpler = predict_or_interrupt(variations.plan)
-        passed = simpler.outcome if simpler.outcome.status is Status.PASSED else None
-        if passed is not None:  # the software is not needed for the pass
-            yield from map(without_command, find_failing_seeds(passed, History(simpler.records, passed.plan)))
-        elif not observed.programs.executions:  # the model may only have had an unlucky seed
-            repeated = with_repetitions(outcome).assumptions
-            yield from (as_counterexample(item) for item in repeated if item not in outcome.assumptions)
-        yield from find_untried_races(outcome, observed, passed)
-        return
+    """Yield the counterexamples for a lab that the model cannot reproduce."""
+    yield from find_omitted_stp_effects(lab.plan, observed)
+    yield from find_failing_bond_timers(variations)
+    passed = simpler.outcome if simpler.outcome.status is Status.PASSED else None
+    if passed is not None:  # the software is not needed for the pass
+        yield from map(without_command, find_failing_seeds(passed, History(simpler.records, passed.plan)))
+    elif not observed.programs.executions:  # the model may only have had an unlucky seed
+        repeated = with_repetitions(lab).assumptions
+        yield from (as_counterexample(item) for item in repeated if item not in lab.assumptions)
+    yield from find_untried_races(lab, observed, passed)
+
+
+def _find_failing_runs(
+    outcome: Outcome, observed: History, prediction: Prediction, variations: Variations
+) -> Iterator[Assumption]:
     history = History(prediction.records, outcome.plan)
     yield from find_failing_defaults(outcome, history, variations)
     yield from _find_failing_ports(outcome, variations)

@@ -25,7 +25,7 @@ from .continuation import queriers_of
 from .late_timers import with_late_forwarding, with_late_timers
 from .negotiations import with_other_negotiations
 from .table_limits import with_other_table_sizes
-from .variations import LAB_EXPECTATIONS, without_software
+from .variations import LAB_EXPECTATIONS
 
 MAX_SEEDS = 24
 _MIN_SEEDS = 3
@@ -62,27 +62,34 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
 def find_untried_races(lab: Outcome, history: History, predicted: Outcome | None) -> Iterator[Assumption]:
     """Yield a counterexample for each race in a lab that the model's passing run lacks, if it has one.
 
-    The seeds of the model cannot decide such a race. Programs are omitted, because their joins are unplanned.
+    The seeds of the model cannot decide such a race. Programs and tools need further labs instead.
     """
     selector = Selector(history)
     tried = {item.expectation: item.assumptions for item in predicted.verdicts} if predicted else {}
     for verdict in lab.verdicts:
-        expectation = verdict.expectation
-        if isinstance(expectation, LAB_EXPECTATIONS) or lab.plan.tool_of(expectation):
-            continue
-        for race in selector.random_outcomes(expectation):
+        for race in () if _is_about_software(lab, verdict) else selector.random_outcomes(verdict.expectation):
             cause = race.parameter("cause")
-            if cause not in _DECIDED_BY_KERNEL and race not in tried.get(expectation, ()):
+            if cause not in _DECIDED_BY_KERNEL and race not in tried.get(verdict.expectation, ()):
                 yield as_counterexample(random_outcome(lab.plan, verdict, race.reason, cause))
 
 
-def needs_other_seeds(lab: Outcome, history: History) -> bool:
+def needs_other_seeds(lab: Outcome, history: History, predicted: Outcome) -> bool:
     """Return whether a lab's pass can depend on its seed, and the model cannot confirm all of that pass."""
-    if not _may_depend_on_seed(lab, history) and not any(lossy_periods(lab.plan)):
+    if predicted.status is Status.PASSED and predicted.plan.expectations == lab.plan.expectations:
         return False
-    plan = without_software(lab.plan)
-    is_complete = plan.expectations == lab.plan.expectations
-    return not is_complete or predict_or_interrupt(plan).outcome.status is not Status.PASSED
+    return any(lossy_periods(lab.plan)) or _may_depend_on_seed(lab, history)
+
+
+def with_untried_seeds(lab: Outcome) -> Outcome:
+    """Withhold the passes of programs and tools that need other seeds, in a lab that cannot be repeated."""
+    reason = "this expectation can depend on random delays, but a held lab or a real switch runs only once"
+    untried = (item for item in lab.verdicts if lab.review.needs_other_seeds and _is_about_software(lab, item))
+    found = (as_counterexample(random_outcome(lab.plan, item, reason, "repetition")) for item in untried)
+    return replace(lab, review=replace(lab.review, doubts=(*lab.review.doubts, *found)))
+
+
+def _is_about_software(lab: Outcome, verdict: Verdict) -> bool:
+    return isinstance(verdict.expectation, LAB_EXPECTATIONS) or bool(lab.plan.tool_of(verdict.expectation))
 
 
 def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:

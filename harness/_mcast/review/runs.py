@@ -29,6 +29,7 @@ from .checks import with_completed_review, with_review
 from .conclusion import conclude
 from .control_labs import ControlLabs, allows_lab_controls
 lazy from .further_labs import needs_further_labs, with_further_labs
+lazy from .other_seeds import with_untried_seeds
 
 _POLL_S = 1.0
 
@@ -150,7 +151,7 @@ class Runs:
     def _with_lab_controls(self, key: str, outcome: Outcome) -> Outcome:
         request = self._labs[key]
         if request.variant is None or not allows_lab_controls(request):
-            return outcome
+            return with_untried_seeds(outcome)
         if self._is_closed:
             return outcome.as_interrupted()
         assert self._controls is not None

@@ -159,7 +159,8 @@ def test_silence_within_the_response_time_can_discard_a_later_answer(window, cau
 )
 def test_further_labs_run_only_for_a_delay_that_the_model_cannot_vary(steps, window, is_needed):
     lab, history, _ = passing_lab(steps, "from: 111s")
-    assert needs_other_seeds(replace(lab, plan=planned(steps, window)[1]), history) is is_needed
+    plan = planned(steps, window)[1]
+    assert needs_other_seeds(replace(lab, plan=plan), history, predict(plan).outcome) is is_needed
 
 
 def test_race_that_the_model_shows_too_is_left_to_its_seeds():

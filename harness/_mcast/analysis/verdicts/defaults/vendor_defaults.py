@@ -364,8 +364,12 @@ class _Switch:
     did: Activity
 
     @cached_property
+    def has_snooping(self) -> bool:
+        return any(config.snooping for config in self.configs)
+
+    @property
     def snoops(self) -> bool:
-        return not self.is_native and any(config.snooping for config in self.configs)
+        return not self.is_native and self.has_snooping
 
     @cached_property
     def queriers(self) -> list[QuerierConfig]:

@@ -21,7 +21,7 @@ from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import Unregistered
 from _mcast.net.protocols.querier_config import QuerierConfig
-from _mcast.net.protocols.snooping_config import FloodUntil, RelayTo
+from _mcast.net.protocols.snooping_config import RelayTo
 from _mcast.plan.types.model import ActionKind
 from .report_times import TIME, Report, ReportTimes
 
@@ -46,6 +46,7 @@ class MemberEntries:
     def __init__(self, history: History, device: str, dialect: Dialect, queriers: Sequence[QuerierConfig]) -> None:
         self._history, self._device = history, device
         self._response_s = max((querier.max_response_s for querier in queriers), default=DEFAULT_RESPONSE_S)
+        self._flooding_s = min((querier.max_response_s for querier in queriers), default=0.0)
         self._query_interval_s = max((querier.query_interval_s for querier in queriers), default=0.0)
         self.reports = ReportTimes(history, device, dialect, self._response_s)
         events = [item for item in history.switches.until(device, math.inf) if item.protocol == dialect.value]
@@ -102,10 +103,12 @@ class MemberEntries:
     def _snooping(self) -> Periods:
         """The periods in which the device uses its table."""
         periods = _periods((mode.at_s, mode.snooping) for mode in self._modes) if self._modes else ((0.0, math.inf),)
-        if {config.flood_until for config in self._configs.values()} != {FloodUntil.QUERIER}:
+        if self._history.is_predicted or not any(config.is_linux_bridge for config in self._configs.values()):
             return periods
+        # The modes of a real bridge omit that it floods until one response time after it has learned of a querier.
         queriers = group_by(self._tables.get(("querier", ""), ()), attrgetter("address")).values()
-        return intersect(periods, normalise(period for updates in queriers for period in _presence(updates)))
+        known = normalise((from_s, until_s + self.reports.lag_s) for own in queriers for from_s, until_s in _presence(own))
+        return intersect(periods, normalise((from_s + self._flooding_s, until_s) for from_s, until_s in known))
 
     def _bound(self, updates: list[TableUpdate], *, is_alone: bool) -> Bounds:
         reports = self.reports.reports_of(updates, min(self._intervals_s.values()))

@@ -267,7 +267,7 @@ class RandomOutcomes:
                 can_expire = any(
                     0 < item.membership_interval_s < evaluated.until_s for item in switch.configs
                 )
-                if switch.snoops and (has_step or can_expire):
+                if switch.has_snooping and (has_step or can_expire):
                     return True
         return False
 
@@ -376,7 +376,7 @@ def _may_omit_leave(domain: Domain) -> bool:
     if not domain.saw(ActionKind.LEAVE) or not (has_old_querier or domain.mixes_versions):
         return False
     for switch in domain.switches.values():
-        if not switch.snoops or any(map(_relays_reports_to_hosts, switch.configs)):
+        if not switch.has_snooping or any(map(_relays_reports_to_hosts, switch.configs)):
             return True
     return False
 
@@ -389,7 +389,7 @@ def _depends_on_leave(expectation: Expectation, evaluated: Evaluated, domain: Do
     is_fast = any(item.fast_leave or item.fast_leave_ports for switch in switches for item in switch.configs)
     left_s = max(action.at_s for action in domain.actions if action.kind is ActionKind.LEAVE)
     wait_s = max((item.query_interval_s + item.max_response_s for item in domain.queriers), default=math.inf)
-    return is_fast and not all(switch.snoops for switch in switches) and evaluated.from_s < left_s + wait_s
+    return is_fast and not all(switch.has_snooping for switch in switches) and evaluated.from_s < left_s + wait_s
 
 
 def _first_required_loss_s(plan: Plan, expectation: Expectation) -> float | None:

@@ -14,11 +14,12 @@ from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host import REPORT_DELAY_S
 
-_REPETITION_S = {(Dialect.IGMP, True): 10.0, (Dialect.MLD, True): 30.0}
+_REPETITION_S = {Dialect.IGMP: 10.0, Dialect.MLD: 30.0}
 """The time after a join within which Linux repeats an older report. It repeats other reports within 1 s.
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
+_MAX_LATENESS_S = 0.64
 _NEGLIGIBLE_PROBABILITY = 0.001
 TIME = attrgetter("at_s")
 
@@ -47,7 +48,7 @@ class ReportTimes:
         """The time within which a report or a table change follows its trigger."""
         events = history.switches.until(device, math.inf)
         messages = [item for item in events if isinstance(item, Igmp) and item.protocol == dialect.value]
-        self._queries = group_by((item for item in messages if item.what == "query"), attrgetter("group"))
+        self._queries_s = [item.at_s for item in messages if item.what == "query"]
         reports = (item for item in messages if item.what.startswith("report"))
         self._reports = group_by(reports, attrgetter("port", "group"))
         # The model records only the reports that change a table, and a router records none.
@@ -57,14 +58,13 @@ class ReportTimes:
     def reports_of(self, updates: list[TableUpdate], interval_s: float) -> list[Report]:
         """Return the reports of the entry with the given changes and membership interval, in order."""
         port, group = updates[0].port, updates[0].group
-        queries_s = sorted(item.at_s for key in ("", group) for item in self._queries.get(key, ()))
         # The record of a report for several groups names none of them.
         messages = [item for key in (group, "") for item in self._reports.get((port, key), ())]
         received = sorted((item.at_s, item.what != self._newest) for item in messages)
         if not self._is_complete:
             received = received or [(update.at_s, False) for update in updates if update.present]
             expiries_s = [item.at_s for item in updates if item.cause.kind is CauseKind.MEMBER_AGED]
-            for query_s in queries_s:  # a query was answered unless the entry has expired too early for that
+            for query_s in self._queries_s:  # a query was answered unless the entry has expired too early for that
                 if bisect_left(expiries_s, query_s) == bisect_left(expiries_s, query_s + interval_s):
                     received.append((query_s + self._response_s / 2, received[-1][1]))
         reports = []
@@ -73,23 +73,28 @@ class ReportTimes:
             entry = updates[count - 1]
             # An older report does not renew a list of sources.
             if count and entry.present and not (is_older and entry.filter.startswith("include")):
-                reports.append(self._report(at_s, queries_s, is_older=is_older))
+                reports.append(self._report(at_s, is_older=is_older))
         return reports
 
-    def _report(self, at_s: float, queries_s: list[float], *, is_older: bool) -> Report:
-        repetition_s = _REPETITION_S.get((self._dialect, is_older), 1.0)
+    def _report(self, at_s: float, *, is_older: bool) -> Report:
+        repetition_s = self._with_lateness(_REPETITION_S[self._dialect] if is_older else 1.0)
         trigger_s = self._triggers_s[bisect_right(self._triggers_s, max(at_s, 0.0)) - 1]
         if at_s <= trigger_s + self.lag_s:
             return Report(at_s, at_s, at_s, repetition_s, is_older)
-        first = bisect_left(queries_s, at_s - self._response_s - self.lag_s)
+        queries_s, delay_s = self._queries_s, self._with_lateness(self._response_s)
+        first = bisect_left(queries_s, at_s - delay_s - self.lag_s)
         if first <= (last := bisect_right(queries_s, at_s) - 1):
             is_restarted = self._dialect is Dialect.MLD and not is_older
-            postponement_s = self._postponement_s(queries_s, last) if is_restarted else 0.0
-            latest_s = queries_s[last] + postponement_s + self._response_s
+            postponement_s = self._postponement_s(last) if is_restarted else 0.0
+            latest_s = queries_s[last] + postponement_s + delay_s
             return Report(at_s, queries_s[first], latest_s, 0.0, is_older, postponement_s > self._response_s)
         if at_s <= trigger_s + repetition_s + self.lag_s:
             return Report(at_s, trigger_s, trigger_s + repetition_s, 0.0, is_older)
         return Report(at_s, at_s, at_s, repetition_s, is_older)
+
+    def _with_lateness(self, delay_s: float) -> float:
+        """Round a delay up like the kernel's timer wheel, whose granularity grows with the delay."""
+        return delay_s if self._history.is_predicted else delay_s + min(delay_s / 8, _MAX_LATENESS_S)
 
     @cached_property
     def _triggers_s(self) -> list[float]:
@@ -101,9 +106,9 @@ class ReportTimes:
                     times_s.append(max(sample.previous_s, sample.at_s - self.lag_s / 2))
         return sorted(times_s)
 
-    def _postponement_s(self, queries_s: list[float], first: int) -> float:
+    def _postponement_s(self, first: int) -> float:
         """Return the time by which later queries can plausibly postpone the answer to the query ``first``."""
-        last, probability = first, 1.0
+        queries_s, last, probability = self._queries_s, first, 1.0
         while last + 1 < len(queries_s):
             probability *= 1 - (queries_s[last + 1] - queries_s[last]) / self._response_s
             if probability < _NEGLIGIBLE_PROBABILITY:
