@@ -83,7 +83,9 @@ def needs_other_seeds(lab: Outcome, history: History, predicted: Outcome) -> boo
 def with_untried_seeds(lab: Outcome) -> Outcome:
     """Withhold the passes of programs and tools that need other seeds, in a lab that cannot be repeated."""
     reason = "this expectation can depend on random delays, but a held lab or a real switch runs only once"
-    untried = (item for item in lab.verdicts if lab.review.needs_other_seeds and _is_about_software(lab, item))
+    untried = (
+        item for item in lab.verdicts if lab.review.needs_other_seeds and _is_about_software(lab, item)
+    )
     found = (as_counterexample(random_outcome(lab.plan, item, reason, "repetition")) for item in untried)
     return replace(lab, review=replace(lab.review, doubts=(*lab.review.doubts, *found)))
 
@@ -196,8 +198,6 @@ def _may_depend_on_seed(predicted: Outcome, history: History) -> bool:
         if MemberEntries(history, name, config.dialect, queriers).has_uncertainty:
             return True
     return False
-
-
 
 
 def _has_random_delays(plan: Plan) -> bool:

@@ -58,7 +58,7 @@ def write(folder, body):
 @pytest.mark.parametrize(
     ("body", "causes"),
     [
-        pytest.param(DELAYED_REPORT, ["repetition"], id="delayed-report"),
+        pytest.param(DELAYED_REPORT, ["response-time"], id="delayed-report"),
         pytest.param(DELAYED_REPORT.replace("11s", "14s"), [], id="enough-margin"),
         pytest.param(SIMULTANEOUS_QUERY, ["repetition"], id="simultaneous-query"),
         pytest.param(SUPPRESSED_JOIN, ["repetition"], id="suppressed-join"),
@@ -74,7 +74,7 @@ def test_pass_has_an_assumption_only_if_a_repetition_fails(tmp_path, body, cause
 
 @pytest.mark.parametrize(("bound", "causes"), [("11s", ["repetition"]), ("14s", []), ("1s", [])])
 def test_pass_of_a_lab_has_an_assumption_only_if_predicted_seeds_disagree(tmp_path, bound, causes):
-    passed = predict(build_all(write(tmp_path, DELAYED_REPORT))[0]).outcome
+    passed = predict(build_all(write(tmp_path, DELAYED_REPORT.replace("11s", "14s")))[0]).outcome
     (plan,) = build_all(write(tmp_path, DELAYED_REPORT.replace("11s", bound)))
     outcome = with_repetitions(replace(passed, plan=plan, backend="netns", virtual=False))
     assert [item.parameter("cause") for item in outcome.assumptions] == causes

@@ -57,7 +57,7 @@ from .probe_log import ToolLog
 from .program_log import ProgramLog
 from .program_records import ProgramRecord
 from .schedule import due, first_due, near
-from .spans import Periods, Spans, normalise
+from .spans import Spans, normalise
 from .switch_log import SwitchLog
 
 GUARD_REAL_S = 0.001
@@ -299,7 +299,9 @@ class History:
         )
         return other
 
-    def with_outages(self, streams: Iterable[int], outages: Mapping[str, Periods]) -> History:
+    def with_outages(
+        self, streams: Iterable[int], outages: Mapping[str, list[tuple[float, float]]]
+    ) -> History:
         """Return a copy in which each host loses the datagrams that some streams send in its outages."""
         other = copy(self)
         other._flows = dict(self._flows)

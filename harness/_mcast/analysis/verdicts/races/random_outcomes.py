@@ -5,16 +5,14 @@ which order hosts join. The rules in this module read the records of that one ru
 """
 
 import math
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from functools import cache, cached_property, partial
 from itertools import product
 
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.observations.model import Mode, QueueLoad, TableUpdate
-from _mcast.analysis.observations.spans import Periods, intersect
+from _mcast.analysis.observations.model import Mode, QueueLoad
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.dialect import Dialect
-from _mcast.net.protocols.effects import Unregistered
 from _mcast.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
 from _mcast.plan.fragmented_flows import fragmented_flows
 from _mcast.plan.snooping_settings import snooping_configurations
@@ -32,7 +30,6 @@ from _mcast.plan.types.model import (
     Plan,
     PlanStream,
 )
-from _mcast.plan.types.routing import following_interfaces
 from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.probe_replies import all_reply_streams
 from _mcast.scenario.profiles import DataPlane
@@ -42,7 +39,7 @@ from ..defaults.vendor_defaults import Domain, Evaluated
 from ..model import Status
 from ..pairs import Pair, select
 from .kernel_races import depends_on_bond_return, depends_on_bridge_race, may_omit_older_member
-from .member_entries import Bounds, MemberEntries
+from .member_entries import MemberEntries
 lazy from ..judge import evaluate_expectation
 
 HEAVY_LOSS = 0.05
@@ -325,45 +322,38 @@ class RandomOutcomes:
         """Yield the causes of the uncertain member entries that can reverse a pass."""
         subject = getattr(expectation, "subject", None)
         deadlines_s = _deadlines_s(expectation, evaluated)
-        outages: dict[str, Periods] = {}
+        outages: dict[str, list[tuple[float, float]]] = {}
         causes: dict[str, None] = {}
-        for place, periods, entries in self._uncertain_ports(evaluated, domain):
-            for from_s, until_s in periods:
-                if until_s <= evaluated.from_s or evaluated.until_s <= from_s:
-                    continue
-                cause = _cause_of(((from_s, until_s),), entries)
-                causes[cause] = None
-                is_crossed = any(from_s < at_s < until_s for at_s in deadlines_s)
-                if is_crossed or (subject is None and cause in _RECURRING):
-                    yield cause
+        for place, from_s, until_s, cause in self._uncertain_periods(evaluated, domain):
+            if any(from_s < at_s < until_s for at_s in deadlines_s) or (not subject and cause in _RECURRING):
+                yield cause
+            causes[cause] = None
             for host in self._hosts_by_place.get(place, evaluated.receivers):
-                outages[host] = outages.get(host, ()) + periods
+                outages.setdefault(host, []).append((from_s, until_s))
         if subject is not None and causes:
             worst_case = self._history.with_outages(subject.streams, outages)
             if evaluate_expectation(worst_case, expectation).status is not Status.PASSED:
                 yield from causes
 
-    def _uncertain_ports(
+    def _uncertain_periods(
         self, evaluated: Evaluated, domain: Domain
-    ) -> Iterator[tuple[tuple[str, str], Periods, Iterable[Bounds]]]:
-        """Yield each evaluated port, the periods in which it depends on the delays, and its group's entries."""
+    ) -> Iterator[tuple[tuple[str, str], float, float, str]]:
+        """Yield the place, the start, the end and the cause of each uncertain period of an evaluated port."""
         devices = [name for name in domain.switches if _is_relevant(name, evaluated, domain)]
         for device, group in product((*devices, *domain.following_routers), sorted(map(str, domain.groups))):
-            members = self._members(device, domain.dialect, tuple(domain.queriers))
-            entries = members.of(group)
-            found = members.uncertain_forwarding(group, sorted(domain.egress_ports.get(device, entries)))
+            entries = self._members(device, domain.dialect, tuple(domain.queriers))
+            bounds = entries.bounds(group)
+            ports = entries.uncertain_forwarding(group, sorted(domain.egress_ports.get(device, bounds)))
             if device in evaluated.inspected:
-                found = ((port, bounds.uncertain) for port, bounds in entries.items())
-            yield from (((device, port), periods, entries.values()) for port, periods in found if periods)
+                ports = ((port, own.uncertain) for port, own in bounds.items())
+            for port, periods in ports:
+                for from_s, until_s in periods:
+                    if evaluated.from_s < until_s and from_s < evaluated.until_s:
+                        yield (device, port), from_s, until_s, entries.cause(group, from_s, until_s)
 
     @cached_property
     def _hosts_by_place(self) -> dict[tuple[str, str], tuple[str]]:
         return {(host.switch, host.port): (host.name,) for host in self._plan.hosts}
-
-
-def _cause_of(periods: Periods, entries: Iterable[Bounds]) -> str:
-    causes = (cause for entry in entries for cause, own in entry.causes.items() if intersect(periods, own))
-    return next(causes, "response-time")
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:
@@ -389,7 +379,9 @@ def _depends_on_leave(expectation: Expectation, evaluated: Evaluated, domain: Do
     is_fast = any(item.fast_leave or item.fast_leave_ports for switch in switches for item in switch.configs)
     left_s = max(action.at_s for action in domain.actions if action.kind is ActionKind.LEAVE)
     wait_s = max((item.query_interval_s + item.max_response_s for item in domain.queriers), default=math.inf)
-    return is_fast and not all(switch.has_snooping for switch in switches) and evaluated.from_s < left_s + wait_s
+    return (
+        is_fast and not all(switch.has_snooping for switch in switches) and evaluated.from_s < left_s + wait_s
+    )
 
 
 def _first_required_loss_s(plan: Plan, expectation: Expectation) -> float | None:

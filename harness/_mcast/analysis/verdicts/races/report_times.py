@@ -3,7 +3,7 @@
 import math
 from bisect import bisect_left, bisect_right
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import pairwise
 from operator import attrgetter
 
@@ -32,10 +32,12 @@ class Report:
     """
 
     at_s: float
-    earliest_s: float
-    latest_s: float
-    repetition_s: float
     is_older: bool
+    earliest_s: float
+    trigger_s: float
+    """The time of the last query or join that the report follows."""
+    latest_s: float
+    repetition_s: float = 0.0
     is_postponed: bool = False
 
 
@@ -44,11 +46,15 @@ class ReportTimes:
 
     def __init__(self, history: History, device: str, dialect: Dialect, response_s: float) -> None:
         self._history, self._device, self._dialect, self._response_s = history, device, dialect, response_s
-        self.lag_s = history.guard_s + 2 * REPORT_DELAY_S * (1 if history.is_predicted else history.plan.speed)
+        speed = 1 if history.is_predicted else history.plan.speed
+        self.lag_s = history.guard_s + 2 * REPORT_DELAY_S * speed
         """The time within which a report or a table change follows its trigger."""
         events = history.switches.until(device, math.inf)
         messages = [item for item in events if isinstance(item, Igmp) and item.protocol == dialect.value]
         self._queries_s = [item.at_s for item in messages if item.what == "query"]
+        pending_s = (at_s for at_s in self._queries_s if at_s + response_s > history.last_at_s)
+        self.open_query_s = min(pending_s, default=-math.inf)
+        """The time of a query whose answers can arrive after the end of the records."""
         reports = (item for item in messages if item.what.startswith("report"))
         self._reports = group_by(reports, attrgetter("port", "group"))
         # The model records only the reports that change a table, and a router records none.
@@ -64,7 +70,7 @@ class ReportTimes:
         if not self._is_complete:
             received = received or [(update.at_s, False) for update in updates if update.present]
             expiries_s = [item.at_s for item in updates if item.cause.kind is CauseKind.MEMBER_AGED]
-            for query_s in self._queries_s:  # a query was answered unless the entry has expired too early for that
+            for query_s in self._queries_s:  # it was answered, unless the entry has expired too early
                 if bisect_left(expiries_s, query_s) == bisect_left(expiries_s, query_s + interval_s):
                     received.append((query_s + self._response_s / 2, received[-1][1]))
         reports = []
@@ -76,21 +82,36 @@ class ReportTimes:
                 reports.append(self._report(at_s, is_older=is_older))
         return reports
 
+    def can_be_lost(self, report: Report, port: str, removed_s: float) -> bool:
+        """Return whether a removal, or a step that can affect the path, falls within a report's delay."""
+        steps, place = self._history.steps, (self._device, port)
+        from_s = report.trigger_s + self.lag_s
+        first, end = (bisect_right(steps, at_s, key=TIME) for at_s in (from_s, report.latest_s))
+        for step in steps[first:end]:
+            places = {self._places[name] for name in step.devices if name in self._places}
+            is_apart = place in self._places.values() or all(switch == self._device for switch, _ in places)
+            if not places or place in places or not is_apart:
+                return True
+        return removed_s > from_s
+
+    @cached_property
+    def _places(self) -> dict[str, tuple[str, str]]:
+        return {host.name: (host.switch, host.port) for host in self._history.plan.hosts}
+
     def _report(self, at_s: float, *, is_older: bool) -> Report:
         repetition_s = self._with_lateness(_REPETITION_S[self._dialect] if is_older else 1.0)
         trigger_s = self._triggers_s[bisect_right(self._triggers_s, max(at_s, 0.0)) - 1]
-        if at_s <= trigger_s + self.lag_s:
-            return Report(at_s, at_s, at_s, repetition_s, is_older)
+        report, is_delayed = partial(Report, at_s, is_older), at_s > trigger_s + self.lag_s
         queries_s, delay_s = self._queries_s, self._with_lateness(self._response_s)
         first = bisect_left(queries_s, at_s - delay_s - self.lag_s)
-        if first <= (last := bisect_right(queries_s, at_s) - 1):
+        if is_delayed and first <= (last := bisect_right(queries_s, at_s) - 1):
             is_restarted = self._dialect is Dialect.MLD and not is_older
             postponement_s = self._postponement_s(last) if is_restarted else 0.0
             latest_s = queries_s[last] + postponement_s + delay_s
-            return Report(at_s, queries_s[first], latest_s, 0.0, is_older, postponement_s > self._response_s)
-        if at_s <= trigger_s + repetition_s + self.lag_s:
-            return Report(at_s, trigger_s, trigger_s + repetition_s, 0.0, is_older)
-        return Report(at_s, at_s, at_s, repetition_s, is_older)
+            return report(queries_s[first], queries_s[last], latest_s, is_postponed=postponement_s > delay_s)
+        if is_delayed and at_s <= trigger_s + repetition_s + self.lag_s:
+            return report(trigger_s, trigger_s, trigger_s + repetition_s)
+        return report(at_s, at_s, at_s, repetition_s)
 
     def _with_lateness(self, delay_s: float) -> float:
         """Round a delay up like the kernel's timer wheel, whose granularity grows with the delay."""
