@@ -125,7 +125,9 @@ def main() -> int:
         for seed in options.seeds:
             counts += count_passes(seed, (options.folder or Path(temporary)) / str(seed), runs)
     for kind in ("lucky", "safe"):
-        print(f"{counts[kind, True]} of {counts[kind, True] + counts[kind, False]} {kind} passes are withheld.")
+        print(
+            f"{counts[kind, True]} of {counts[kind, True] + counts[kind, False]} {kind} passes are withheld."
+        )
     return 1 if counts["lucky", False] else 0
 
 

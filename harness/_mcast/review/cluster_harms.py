@@ -6,8 +6,9 @@ A split needs no separate kind: either some nodes lose their quorum, or it is a 
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
+from _mcast.algorithms import merged
 from _mcast.analysis.observations.history import History
-from _mcast.analysis.verdicts.availability import Availability, clipped, gaps, merged
+from _mcast.analysis.verdicts.availability import Availability, clipped, gaps
 from _mcast.analysis.verdicts.cluster_periods import periods_of_state
 from _mcast.analysis.verdicts.fencing import assess_cluster
 from _mcast.analysis.verdicts.redundancy import down_links, has_link_records, without_device_vote

@@ -15,7 +15,7 @@ from dataclasses import replace
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.verdicts.judge import evaluate_expectation
 from _mcast.analysis.verdicts.model import Status
-from _mcast.analysis.verdicts.pairs import Pair, select
+from _mcast.analysis.verdicts.pairs import Pair, member_pairs
 from _mcast.analysis.verdicts.phrases import format_time, listed
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.plan.traffic_changes import checked_traffic
@@ -29,7 +29,6 @@ from _mcast.plan.types.model import (
     ExpectSilence,
     ExpectStop,
     Plan,
-    PlanStream,
     Subject,
 )
 from _mcast.plan.types.outages import find_pauses, is_running
@@ -179,19 +178,6 @@ def _find_probe_losses(history: History) -> Iterator[Harm]:
                 yield Harm(
                     kind=HarmKind.LOSS, traffic=tool.name, node=host, onset=Onset(since_s=tool.start_s)
                 )
-
-
-def member_pairs(history: History, stream: PlanStream) -> tuple[Pair, ...]:
-    """Return the datagrams of a whole run from each sender of a stream to each member."""
-    members = Subject(
-        streams=(stream.number,),
-        senders=stream.senders,
-        audience=Audience.MEMBERS,
-        names=(),
-        from_s=0.0,
-        until_s=min(stream.stop_s, history.plan.duration_s),
-    )
-    return select(history, members).pairs
 
 
 def find_gaps(pair: Pair) -> list[Period]:

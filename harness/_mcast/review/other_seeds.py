@@ -21,9 +21,9 @@ from _mcast.plan.traffic_changes import checked_traffic
 from _mcast.plan.types.model import ActionKind, Plan
 from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
+from .bond_timing import with_other_negotiations, with_reversed_failovers
 from .continuation import queriers_of
 from .late_timers import with_late_forwarding, with_late_timers
-from .negotiations import with_other_negotiations
 from .table_limits import with_other_table_sizes
 from .variations import LAB_EXPECTATIONS
 
@@ -54,7 +54,8 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_late_forwarding(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
-    yield from _try_variations(plan, _with_late_queriers(plan), "querier-order", _ONE_QUERIER)
+    yield from _try_variations(plan, with_reversed_failovers(plan), "link-monitor", _WIDEN)
+    yield from _try_variations(plan, _with_querier_orders(plan), "querier-order", _ONE_QUERIER)
     yield from _try_variations(plan, _with_send_jitter(history), "sender-timing", _WIDEN)
     yield from _try_variations(plan, with_other_table_sizes(plan), "table-limit", 'change "most_groups"')
 
@@ -94,7 +95,7 @@ def _is_about_software(lab: Outcome, verdict: Verdict) -> bool:
     return isinstance(verdict.expectation, LAB_EXPECTATIONS) or bool(lab.plan.tool_of(verdict.expectation))
 
 
-def _with_late_queriers(plan: Plan) -> Iterator[tuple[str, Plan]]:
+def _with_querier_orders(plan: Plan) -> Iterator[tuple[str, Plan]]:
     """Yield a variation for each other order of simultaneous queries, at the start or when a link returns.
 
     Hosts answer the first query in its version, and a Linux bridge floods for its max response time.

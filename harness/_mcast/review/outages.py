@@ -6,10 +6,11 @@ A fix may need time to take effect, so these outages are printed without withhol
 from collections.abc import Iterator
 
 from _mcast.analysis.observations.history import History
+from _mcast.analysis.verdicts.pairs import member_pairs
 from _mcast.analysis.verdicts.phrases import format_time
 from .continuation import has_cluster
 from .harms import LASTING_S, HarmKind, Outage
-from .lasting_harm import covers, describe_harm, find_gaps, member_pairs
+from .lasting_harm import covers, describe_harm, find_gaps
 lazy from .cluster_harms import find_cluster_outages
 
 _MAX_LINES = 6

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable
 
+from _mcast.algorithms import merged
+
 MAX_VLAN_ID = 4094
 ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
 _LIST = re.compile(r"\d{1,4}(?: ?(?:-|to) ?\d{1,4})?(?:[ ,]+\d{1,4}(?: ?(?:-|to) ?\d{1,4})?)*")
@@ -26,13 +28,7 @@ def vlans(text: str) -> tuple[int, ...] | None:
 
 def merge_ranges(ranges: Iterable[tuple[int, int]]) -> tuple[tuple[int, int], ...]:
     """Sort inclusive ranges of integers, and join those that overlap or adjoin."""
-    merged: list[tuple[int, int]] = []
-    for first, last in sorted(ranges):
-        if merged and first <= merged[-1][1] + 1:
-            merged[-1] = (merged[-1][0], max(last, merged[-1][1]))
-        else:
-            merged.append((first, last))
-    return tuple(merged)
+    return tuple(merged(ranges, 1))
 
 
 def format_ranges(numbers: Iterable[int]) -> str:

@@ -121,7 +121,7 @@ class Igmp:
     """An IGMP or MLD message that a switch received on a port or sent itself.
 
     If the switch sent the message, ``sent`` is True and ``port`` is empty. ``what`` is the message type, such
-    as "query", "report v3" or "leave".
+    as "query", "report v3" or "leave". ``max_response_s`` is the time that a query allows for the answers.
     """
 
     at_s: float
@@ -132,6 +132,7 @@ class Igmp:
     group: str = ""
     sent: bool = False
     protocol: str = "igmp"
+    max_response_s: float = 0.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,6 +6,8 @@ a single range, which makes them cheap to evaluate.
 
 from collections.abc import Iterable
 
+from _mcast.algorithms import merged
+
 Spans = tuple[tuple[int, int], ...]
 """A set of datagram numbers, stored as disjoint half-open ranges in ascending order."""
 Periods = tuple[tuple[float, float], ...]
@@ -13,20 +15,12 @@ Periods = tuple[tuple[float, float], ...]
 type _Ranges[T] = tuple[tuple[T, T], ...]
 
 
-def normalise[T: float](ranges: Iterable[tuple[T, T]]) -> _Ranges[T]:
+def normalise[T: (int, float)](ranges: Iterable[tuple[T, T]]) -> _Ranges[T]:
     """Normalise ranges: sort them, merge those that touch or overlap, and drop empty ranges."""
-    found: list[tuple[T, T]] = []
-    for start, end in sorted(ranges):
-        if start >= end:
-            continue
-        if found and start <= found[-1][1]:
-            found[-1] = (found[-1][0], max(found[-1][1], end))
-        else:
-            found.append((start, end))
-    return tuple(found)
+    return tuple(merged((start, end) for start, end in ranges if start < end))
 
 
-def intersect[T: float](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
+def intersect[T: (int, float)](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
     """Return the intersection of two sets of spans."""
     found: list[tuple[T, T]] = []
     i = j = 0
@@ -42,7 +36,7 @@ def intersect[T: float](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
     return tuple(found)
 
 
-def subtract[T: float](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
+def subtract[T: (int, float)](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
     """Return the parts of ``left`` that are not in ``right``."""
     found: list[tuple[T, T]] = []
     for start, end in left:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import NamedTuple
 
+from _mcast.algorithms import merged
 from _mcast.plan.types.outages import find_cluster_outages
 from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
@@ -45,17 +46,6 @@ class Pause:
     def length_s(self) -> float:
         """The duration of the pause."""
         return self.until_s - self.from_s
-
-
-def merged(periods: Iterable[Period], within_s: float = 0.0) -> list[Period]:
-    """Sort periods, and join those that are at most ``within_s`` apart."""
-    found: list[Period] = []
-    for from_s, until_s in sorted(periods):
-        if found and from_s - found[-1][1] <= within_s:
-            found[-1] = found[-1][0], max(found[-1][1], until_s)
-        else:
-            found.append((from_s, until_s))
-    return found
 
 
 def clipped(periods: Iterable[Period], from_s: float, until_s: float) -> list[Period]:

@@ -7,11 +7,12 @@ from bisect import bisect_left
 from dataclasses import replace
 from itertools import pairwise
 
+from _mcast.algorithms import merged
 from _mcast.plan.types.model import ExpectCluster
 from _mcast.plan.types.outages import Outage, Outages, find_restarts, is_running
 from ..observations.history import History
 from . import phrases
-from .availability import Period, merged
+from .availability import Period
 from .clusters import expected_cluster, has_state
 from .finding import Finding
 from .model import Status

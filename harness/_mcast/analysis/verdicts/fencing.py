@@ -8,11 +8,12 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from _mcast.algorithms import merged
 from _mcast.plan.types.fencing import DEVICE_FEED_S, SBD_TIMEOUT_FACTOR, FencingKind, FencingPolicy
 from _mcast.plan.types.outages import find_outages
 from _mcast.plan.workloads.corosync import PlanCorosync
 from ..observations.history import History
-from .availability import SETTLING_S, Availability, Pause, Period, clipped, gaps, merged
+from .availability import SETTLING_S, Availability, Pause, Period, clipped, gaps
 from .model import FencingState, NodeFencing
 from .phrases import format_length, format_rounded_time
 from .proxmox import ProxmoxNode, baseline_outcome

@@ -178,6 +178,19 @@ def select(
     )
 
 
+def member_pairs(history: History, stream: PlanStream, until_s: float = math.inf) -> tuple[Pair, ...]:
+    """Return the datagrams from each sender of a stream to each member, from the start of the run."""
+    members = Subject(
+        streams=(stream.number,),
+        senders=stream.senders,
+        audience=Audience.MEMBERS,
+        names=(),
+        from_s=0.0,
+        until_s=until_s,
+    )
+    return select(history, members).pairs
+
+
 def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> SilentSender:
     errors = (error for start, end, error in flow.refused if intersect(normalise([(start, end)]), wanted))
     return SilentSender(stream=stream, sender=sender, error=next(errors, ""))

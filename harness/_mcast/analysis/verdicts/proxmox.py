@@ -11,10 +11,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import product
 
+from _mcast.algorithms import merged
 from _mcast.net.protocols import ha_manager
 from _mcast.net.protocols.ha_manager import HaManager
 from _mcast.plan.types.fencing import FencingPolicy
-from .availability import Availability, Period, clipped, gaps, merged
+from .availability import Availability, Period, clipped, gaps
 from .knet_recovery import brief_returns
 from .model import FencingState, NodeFencing
 from .phrases import format_length, format_rounded_time

@@ -2,9 +2,10 @@
 
 from collections.abc import Iterator
 
+from _mcast.algorithms import merged
 from _mcast.net.protocols.ha_manager import RETRY_S
 from _mcast.plan.types.model import ActionKind
-from .availability import Availability, Period, clipped, merged
+from .availability import Availability, Period, clipped
 from .races.random_outcomes import HEAVY_LOSS, lossy_periods
 
 _RELINK_TOKENS = 0.5

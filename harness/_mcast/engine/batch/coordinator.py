@@ -3,7 +3,7 @@
 from collections.abc import Callable, Generator, Iterable
 from contextlib import closing
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from _mcast.errors import HarnessError, HostError
 from _mcast.plan.serialize.text import digest
@@ -13,9 +13,7 @@ from ..runner.limit_locations import check_supported
 from . import processes
 from .cache import Cache
 from .questions import BatchResult, Extractor, Task, answer, request_digest, task_key
-
-if TYPE_CHECKING:
-    from .dask_cluster import Cluster
+lazy from .dask_cluster import Cluster
 
 PlanFactory = Callable[[int], Plan | Task]
 """A function that builds the plan for a given index in a batch.

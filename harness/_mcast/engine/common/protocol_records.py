@@ -78,6 +78,7 @@ class Journal:
                 group=_text(heard.group),
                 sent=heard.sent,
                 protocol=dialect.value,
+                max_response_s=round(self._scenario(now + heard.max_response_s) - self._scenario(now), 3),
             )
         )
 

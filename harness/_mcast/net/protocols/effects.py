@@ -126,6 +126,7 @@ class MessageSeen:
     source: Address
     group: Address | None
     sent: bool = False
+    max_response_s: float = 0.0
 
 
 Effect = Send | TableChange | ForwardingMode | MessageSeen

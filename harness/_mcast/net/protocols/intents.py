@@ -57,14 +57,18 @@ def intents(message: membership.Message) -> Iterator[tuple[Intent, Address]]:
 
 def received_entry(port: str, frame: membership.ControlFrame) -> MessageSeen:
     """Return the log entry for a received message."""
-    label, group = _label_and_group(frame.message, frame.source)
-    return MessageSeen(what=label, port=port, source=frame.source, group=group)
+    return _entry(frame.message, frame.source, port)
 
 
 def sent_entry(message: membership.Message, source: Address) -> MessageSeen:
     """Return the log entry for a sent message."""
+    return _entry(message, source, "", sent=True)
+
+
+def _entry(message: membership.Message, source: Address, port: str, *, sent: bool = False) -> MessageSeen:
     label, group = _label_and_group(message, source)
-    return MessageSeen(what=label, port="", source=source, group=group, sent=True)
+    delay_s = message.max_response_s if isinstance(message, membership.Query) else 0.0
+    return MessageSeen(what=label, port=port, source=source, group=group, sent=sent, max_response_s=delay_s)
 
 
 def _label_and_group(message: membership.Message, source: Address) -> tuple[str, Address | None]:

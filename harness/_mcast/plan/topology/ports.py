@@ -4,7 +4,7 @@ The ports of each switch are numbered in file order: first nodes, then routers, 
 """
 
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from _mcast.scenario.sections.network import Network
 from ..resolve import addresses
@@ -19,9 +19,7 @@ from .cables import Link, PortRequest, check_single_attachment, number_ports, re
 from .numbered_device import NumberedDevice
 from .numbering import NumberedDevices
 from .vlans import access
-
-if TYPE_CHECKING:
-    from .wires import Wire
+lazy from .wires import Wire
 
 Place = tuple[str, str]
 """A switch port, as a pair of the switch or VLAN name and the port name."""

@@ -45,10 +45,10 @@ class PlanStream:
     cast: Cast
     group: Address
     port: int
-    source_specific: bool
+    source_specific: bool = False
     senders: tuple[str, ...]
     receivers: tuple[str, ...]
-    watchers: tuple[str, ...]
+    watchers: tuple[str, ...] = ()
     period_s: float
     size: int
     ttl: int

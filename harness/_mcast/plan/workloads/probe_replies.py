@@ -56,7 +56,6 @@ def build_reply_streams(
         source_specific=source_specific,
         senders=senders,
         receivers=tool.hosts,
-        watchers=(),
         period_s=tool.period_s,
         size=size,
         ttl=hops,
@@ -67,7 +66,6 @@ def build_reply_streams(
         multicast,
         number=unicast_stream_number(tool.number),
         cast=Cast.UNICAST,
-        source_specific=False,
         senders=tool.parties,
         receivers=tool.parties,
     )

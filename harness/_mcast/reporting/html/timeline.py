@@ -9,8 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
-from _mcast.algorithms import group_by
-from _mcast.analysis.verdicts.availability import merged
+from _mcast.algorithms import group_by, merged
 from _mcast.analysis.verdicts.model import Reception
 from ..diagram.model import Diagram
 from ..timeline.model import Lane, LaneKind, PairTimeline, ReceptionInterval, RunTimeline, SwitchStateKind

@@ -10,7 +10,7 @@ from _mcast.analysis.observations.spans import Spans, normalise, subtract
 from _mcast.analysis.verdicts import pairs as judged
 from _mcast.analysis.verdicts.model import Reception
 from _mcast.analysis.verdicts.pairs import Part
-from _mcast.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
+from _mcast.plan.types.model import Cast, Plan, PlanStream
 from _mcast.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
 from .model import PairTimeline, ReceptionInterval
 
@@ -114,16 +114,8 @@ def _requests(history: History, tool: int, stream: PlanStream, receiver: str, se
 def _stream_pairs(history: History) -> Iterator[PairTimeline]:
     plan = history.plan
     for stream in plan.streams:
-        subject = Subject(
-            streams=(stream.number,),
-            senders=stream.senders,
-            audience=Audience.MEMBERS,
-            names=(),
-            from_s=0.0,
-            until_s=min(plan.duration_s, history.known_until_s),
-        )
         known: dict[tuple[tuple[bytes, int, int], ...], tuple[ReceptionInterval, ...]] = {}
-        for pair in judged.select(history, subject).pairs:
+        for pair in judged.member_pairs(history, stream, history.known_until_s):
             key = tuple((bytes(row[start:end]), start, end) for row, start, end in pair.parts)
             if (spans := known.get(key)) is None:
                 spans = known[key] = _spans(stream, pair.parts)

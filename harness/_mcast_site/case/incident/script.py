@@ -4,7 +4,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from _mcast.analysis.verdicts.availability import Period, merged
+from _mcast.algorithms import merged
+from _mcast.analysis.verdicts.availability import Period
 from _mcast.config.cluster import Transport
 from _mcast.search.failures.components import Wire, wire_failures
 from _mcast.search.failures.model import BlockingPort, Failure, FailureKind, StepData

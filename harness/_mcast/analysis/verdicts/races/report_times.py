@@ -45,14 +45,17 @@ class ReportTimes:
     """The reports of one protocol that a switch or a router interface has received."""
 
     def __init__(self, history: History, device: str, dialect: Dialect, response_s: float) -> None:
-        self._history, self._device, self._dialect, self._response_s = history, device, dialect, response_s
+        self._history, self._device, self._dialect = history, device, dialect
         speed = 1 if history.is_predicted else history.plan.speed
         self.lag_s = history.guard_s + 2 * REPORT_DELAY_S * speed
         """The time within which a report or a table change follows its trigger."""
         events = history.switches.until(device, math.inf)
         messages = [item for item in events if isinstance(item, Igmp) and item.protocol == dialect.value]
-        self._queries_s = [item.at_s for item in messages if item.what == "query"]
-        pending_s = (at_s for at_s in self._queries_s if at_s + response_s > history.last_at_s)
+        queries = (item for item in messages if item.what == "query")
+        # The records of earlier releases lack the max response time.
+        self._queries = sorted((item.at_s, item.max_response_s or response_s) for item in queries)
+        self._longest_s = self._with_lateness(max((delay_s for _, delay_s in self._queries), default=0.0))
+        pending_s = (at_s for at_s, delay_s in self._queries if at_s + delay_s > history.last_at_s)
         self.open_query_s = min(pending_s, default=-math.inf)
         """The time of a query whose answers can arrive after the end of the records."""
         reports = (item for item in messages if item.what.startswith("report"))
@@ -70,9 +73,9 @@ class ReportTimes:
         if not self._is_complete:
             received = received or [(update.at_s, False) for update in updates if update.present]
             expiries_s = [item.at_s for item in updates if item.cause.kind is CauseKind.MEMBER_AGED]
-            for query_s in self._queries_s:  # it was answered, unless the entry has expired too early
+            for query_s, delay_s in self._queries:  # each was answered, unless the entry expired too early
                 if bisect_left(expiries_s, query_s) == bisect_left(expiries_s, query_s + interval_s):
-                    received.append((query_s + self._response_s / 2, received[-1][1]))
+                    received.append((query_s + delay_s / 2, received[-1][1]))
         reports = []
         for at_s, is_older in sorted(received):
             count = bisect_right(updates, at_s + self.lag_s, key=TIME)
@@ -102,13 +105,14 @@ class ReportTimes:
         repetition_s = self._with_lateness(_REPETITION_S[self._dialect] if is_older else 1.0)
         trigger_s = self._triggers_s[bisect_right(self._triggers_s, max(at_s, 0.0)) - 1]
         report, is_delayed = partial(Report, at_s, is_older), at_s > trigger_s + self.lag_s
-        queries_s, delay_s = self._queries_s, self._with_lateness(self._response_s)
-        first = bisect_left(queries_s, at_s - delay_s - self.lag_s)
-        if is_delayed and first <= (last := bisect_right(queries_s, at_s) - 1):
+        times_s = (at_s - self._longest_s - self.lag_s, at_s)
+        first, end = (bisect_right(self._queries, (time_s, math.inf)) for time_s in times_s)
+        ends_s = {time_s: time_s + self._with_lateness(wait_s) for time_s, wait_s in self._queries[first:end]}
+        if is_delayed and (open_s := [query_s for query_s in ends_s if at_s <= ends_s[query_s] + self.lag_s]):
             is_restarted = self._dialect is Dialect.MLD and not is_older
-            postponement_s = self._postponement_s(last) if is_restarted else 0.0
-            latest_s = queries_s[last] + postponement_s + delay_s
-            return report(queries_s[first], queries_s[last], latest_s, is_postponed=postponement_s > delay_s)
+            postponement_s = self._postponement_s(end - 1) if is_restarted else 0.0
+            latest_s = max(ends_s.values()) + postponement_s
+            return report(open_s[0], open_s[-1], latest_s, is_postponed=postponement_s > self._longest_s)
         if is_delayed and at_s <= trigger_s + repetition_s + self.lag_s:
             return report(trigger_s, trigger_s, trigger_s + repetition_s)
         return report(at_s, at_s, at_s, repetition_s)
@@ -129,10 +133,11 @@ class ReportTimes:
 
     def _postponement_s(self, first: int) -> float:
         """Return the time by which later queries can plausibly postpone the answer to the query ``first``."""
-        queries_s, last, probability = self._queries_s, first, 1.0
-        while last + 1 < len(queries_s):
-            probability *= 1 - (queries_s[last + 1] - queries_s[last]) / self._response_s
+        last, probability = first, 1.0
+        while last + 1 < len(self._queries):
+            (query_s, delay_s), (next_s, _) = self._queries[last : last + 2]
+            probability *= 1 - (next_s - query_s) / delay_s
             if probability < _NEGLIGIBLE_PROBABILITY:
                 break
             last += 1
-        return queries_s[last] - queries_s[first]
+        return self._queries[last][0] - self._queries[first][0]
