@@ -21,6 +21,7 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 from _mcast.analysis.observations.model import Arrived, Record
+from _mcast.engine.netns.lab_part import LabContext
 from _mcast.engine.netns.linux.userns import isolate
 from _mcast.engine.netns.network.devices import Devices
 from _mcast.engine.netns.recording.clock import Clock
@@ -106,7 +107,7 @@ class Harness:
         self.records: list[Record] = []
         self.plan, self.loop, self.clock = plan, loop, clock
         self.traffic = TrafficSockets(
-            plan, loop, clock, self.records.append, devices.enter_host, devices.change_membership
+            LabContext(plan, loop, clock, self.records.append), devices.enter_host, devices.change_membership
         )
         self.traffic.open()
         self.stream = plan.streams[0]
@@ -132,7 +133,7 @@ class Harness:
 
 def measure(nodes: int, rounds: int) -> None:
     plan, loop, clock = plan_of(nodes), Loop(), Clock(speed=1.0)
-    devices = Devices(plan, loop, clock, lambda _: None)
+    devices = Devices(LabContext(plan, loop, clock, lambda _: None))
     devices.build()
     try:
         devices.start()

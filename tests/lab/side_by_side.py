@@ -17,6 +17,7 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 from _mcast.analysis.observations.model import Record, TableUpdate
+from _mcast.engine.netns.lab_part import LabContext
 from _mcast.engine.netns.network.devices import Devices
 from _mcast.engine.netns.recording.clock import Clock
 from _mcast.engine.netns.switches.open_vswitch import OpenVSwitch
@@ -192,7 +193,7 @@ class World:
         self.arrived: dict[str, list[bytes]] = {host.name: [] for host in plan.hosts}
         self.queries: Counter[tuple[str, ...]] = Counter()
         """The queries that hosts have received since the last step began, by host, source and group."""
-        self.devices = Devices(plan, loop, Clock(speed=plan.speed), self._take)
+        self.devices = Devices(LabContext(plan, loop, Clock(speed=plan.speed), self._take))
         self._loop = loop
         self._sockets: dict[str, socket.socket] = {}
         self._behaviours: dict[str, SnoopingConfig] = {}

@@ -83,7 +83,7 @@ def needs_other_seeds(lab: Outcome, history: History, predicted: Outcome) -> boo
 
 def with_untried_seeds(lab: Outcome) -> Outcome:
     """Withhold the passes of programs and tools that need other seeds, in a lab that cannot be repeated."""
-    reason = "this expectation can depend on random delays, but a held lab or a real switch runs only once"
+    reason = "random delays can decide this expectation, and a held lab or a real switch tries only one seed"
     untried = (
         item for item in lab.verdicts if lab.review.needs_other_seeds and _is_about_software(lab, item)
     )

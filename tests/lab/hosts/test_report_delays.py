@@ -1,5 +1,7 @@
 """A pass must not rest on the random delay of a report, even if the model cannot reproduce the lab."""
 
+import shlex
+import subprocess
 import sys
 
 import pytest
@@ -7,6 +9,7 @@ import pytest
 from _mcast.analysis.observations.model import Igmp
 from _mcast.analysis.observations.record import read
 from _mcast.analysis.verdicts.model import Status
+from _mcast.errors import ExitCode
 from multicast_harness import LabFailure, open_lab, run_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
@@ -194,7 +197,12 @@ def test_expectation_about_a_program_must_hold_with_other_seeds(tmp_path, within
     outcome = next(item for item in outcomes if item.status is Status.PASSED)
     assert bool(outcome.counterexamples) is is_withheld
     for item in outcome.counterexamples:
-        assert f"--seed {item.parameter('seed')} " in item.parameter("reproduce")
+        _, *arguments = shlex.split(item.parameter("reproduce"))
+        command = [sys.executable, "-m", "multicast_harness", *arguments]
+        assert (
+            subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode
+            == ExitCode.FAILED
+        )
 
 
 def test_join_of_a_starting_program_needs_no_further_labs(tmp_path):
@@ -202,3 +210,35 @@ def test_join_of_a_starting_program_needs_no_further_labs(tmp_path):
     outcome = run_listener(tmp_path, steps, "{never_prints: listener, line: resumed}")
     assert (outcome.status, outcome.counterexamples) == (Status.PASSED, ())
     assert not (outcome.folder / "controls").exists()
+
+
+def start_member(lab, tmp_path):
+    (tmp_path / "listener.py").write_text(LISTENER)
+    return lab.nodes["a"].start(sys.executable, str(tmp_path / "listener.py"))
+
+
+@pytest.mark.parametrize("idle_s", [15, 3700], ids=["short", "too-long-to-replay"])
+def test_silence_of_a_programs_group_must_allow_for_the_latest_answer(tmp_path, idle_s):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path, shared=[tmp_path]) as lab:
+        start_member(lab, tmp_path)
+        lab.sleep(idle_s)
+        lab.start_traffic()
+        lab.expect(deliver="feed", to="a", after=1, until=2, result="all")
+        began_s = lab.now
+        lab.do(link_down=["a", "sw"])
+        lab.sleep(5)
+        lab.do(link_up=["a", "sw"])
+        lab.expect(silence="feed", to="a", since=began_s, until=30, at_most=17)
+        with pytest.raises(LabFailure, match="is unverified"):
+            lab.expect(silence="feed", to="a", since=began_s, until=30, at_most=14.9)
+
+
+def test_programs_join_during_a_response_time_is_not_a_delayed_answer(tmp_path):
+    with open_lab(write(tmp_path), backend="virtual", folder=tmp_path, shared=[tmp_path]) as lab:
+        lab.start_traffic()
+        for _ in range(30):
+            lab.do(restart_node="a")
+            lab.sleep(2)
+            member = start_member(lab, tmp_path)
+            lab.expect(deliver="feed", to="a", after=0.5, until=9, result="all")
+            member.stop()

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from _mcast.engine.netns.lab_part import LabContext
 from _mcast.engine.netns.linux.userns import has_capabilities
 from _mcast.engine.netns.network.devices import Devices
 from _mcast.engine.netns.recording.clock import Clock
@@ -267,7 +268,7 @@ def test_udp_from_kernel_stack_arrives_with_valid_checksum(tmp_path: Path) -> No
     path = tmp_path / "x.scenario.yaml"
     path.write_text(SCENARIO, encoding="utf-8")
     plan, loop = build(load(path).variants[0]), Loop()
-    devices = Devices(plan, loop, Clock(speed=1), lambda _: None)
+    devices = Devices(LabContext(plan, loop, Clock(speed=1), lambda _: None))
     try:
         devices.build()
         with devices.enter_host("n1"):

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from _mcast.analysis.observations.model import Igmp, Mode, Record, TableUpdate
+from _mcast.engine.netns.lab_part import LabContext
 from _mcast.engine.netns.linux import netlink
 from _mcast.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
 from _mcast.engine.netns.linux.userns import has_capabilities
@@ -93,7 +94,7 @@ def bench(
     loop = Loop()
     with ExitStack() as stack:
         stack.callback(loop.close)
-        devices = Devices(plan, loop, Clock(speed=plan.speed), records.append)
+        devices = Devices(LabContext(plan, loop, Clock(speed=plan.speed), records.append))
         stack.callback(devices.close)
         devices.build()
         devices.start()

@@ -80,3 +80,26 @@ timeline: [{at: 22s, power_off: br1}, {at: 60s, power_on: br1}]
 expect: [{deliver: feed, to: rx, from: 74s, result: none}]
 """
     assert results(tmp_path, text) == {"bond-return"}
+
+
+@pytest.mark.parametrize(
+    ("window", "expected"),
+    [("from: 25s, until: 29s, result: none", {"link-monitor"}), ("from: 45s, result: all", {"PASSED"})],
+)
+def test_no_seed_passes_because_one_of_two_bonds_fails_over_first(tmp_path, window, expected):
+    """The report of rx reaches sw2 only if the bond of its bridge has failed over by then."""
+    text = f"""
+scenario: A bond behind a bonded bridge
+duration: 60s
+network:
+  switches:
+    sw1: {{profile: linux-bridge}}
+    sw2: {{profile: linux-bridge}}
+    vmbr0: {{bond: {{mode: active-backup, on: [sw1, sw2]}}, querier: {{version: 3}}}}
+  nodes: {{src: {{on: sw2}}, rx: {{bond: {{mode: active-backup, on: [sw1, vmbr0]}}}}}}
+  links: [[sw1, sw2]]
+traffic: {{feed: {{group: 239.1.1.1, senders: src, receivers: rx}}}}
+timeline: [{{at: 21s, power_off: sw1}}]
+expect: [{{deliver: feed, {window}}}]
+"""
+    assert results(tmp_path, text) == expected

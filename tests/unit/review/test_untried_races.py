@@ -8,11 +8,13 @@ import pytest
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, Started, TableUpdate
 from _mcast.analysis.verdicts.model import Status
+from _mcast.engine.runner.findings import Review
 from _mcast.engine.runner.predict import predict
 from _mcast.net.protocols.causes import CauseKind, TableChangeCause
 from _mcast.plan.build import build_variants
+from _mcast.plan.real_switch import with_real_switch
 from _mcast.review.other_runs import with_failing_run
-from _mcast.review.other_seeds import find_untried_races, needs_other_seeds
+from _mcast.review.other_seeds import find_untried_races, needs_other_seeds, with_untried_seeds
 from _mcast.review.variations import Variations
 from support.tables import row
 
@@ -174,3 +176,81 @@ def test_lab_is_withheld_if_the_model_fails_only_with_some_seeds():
     variant, plan = next(item for item in candidates if predict(item[1]).outcome.status is Status.FAILED)
     outcome = with_failing_run(replace(lab, plan=plan), History((), plan), None, Variations(variant, plan))
     assert [item.parameter("cause") for item in outcome.counterexamples] == ["repetition"]
+
+
+def causes_so_far(scenario, steps, expectation):
+    """Return the races of the first passing lab, whose records end with the window as in a Python test."""
+    scenario = scenario.replace("deliver: feed, {window}, result: all", "{window}")
+    lab, _, _ = passing_lab(steps, expectation, scenario)
+    end_s = lab.plan.expectations[0].subject.until_s
+    records = map(as_recorded_by_a_lab, with_renewals(predict(lab.plan).records))
+    known = (item for item in records if not hasattr(item, "switch") or item.at_s <= end_s)
+    history = History(known, lab.plan)
+    history.last_at_s = end_s
+    return [item.parameter("cause") for item in find_untried_races(lab, history, None)]
+
+
+EXPIRING = SCENARIO.replace("linux-bridge", "class-c, membership_interval: 120s")
+FLOODING = TWO_MEMBERS.replace("linux-bridge", "class-b")
+SLOW_ANSWERS = SCENARIO.replace("version: 2", "version: 3, max_response: 60s")
+STOP = "{at: 150s, stop_querier: r1}"
+ALL = "deliver: feed, result: all"
+
+
+@pytest.mark.parametrize(
+    ("scenario", "steps", "expectation", "is_withheld"),
+    [
+        row("the entry is about to expire", EXPIRING, STOP, f"{ALL}, from: 200s, until: 222s", True),
+        row("the last query still guarantees it", EXPIRING, STOP, f"{ALL}, from: 200s, until: 219s", False),
+        row("a late answer exceeds the silence", SCENARIO, OUTAGE, "silence: feed, at_most: 57s", True),
+        row("no answer exceeds the silence", SCENARIO, OUTAGE, "silence: feed, at_most: 63s", False),
+        row(
+            "a late answer exceeds the loss",
+            SCENARIO,
+            OUTAGE,
+            "deliver: feed, from: 90s, until: 190s, result: {loss: {at_most: 16%}}",
+            True,
+        ),
+        row(
+            "no answer exceeds the loss",
+            SCENARIO,
+            OUTAGE,
+            "deliver: feed, from: 90s, until: 190s, result: {loss: {at_most: 22%}}",
+            False,
+        ),
+        row("an answer can end the flooding", FLOODING, RESTART, f"{ALL}, from: 60s, until: 101.5s", True),
+        row("no query has ended the flooding", FLOODING, RESTART, f"{ALL}, from: 60s, until: 99s", False),
+        row("the query allows a later answer", SLOW_ANSWERS, OUTAGE, f"{ALL}, from: 150s", True),
+        row("the query's period has ended", SLOW_ANSWERS, OUTAGE, f"{ALL}, from: 162s", False),
+    ],
+)
+def test_expectation_must_hold_without_the_uncertain_entries(scenario, steps, expectation, is_withheld):
+    assert bool(causes_so_far(scenario, steps, expectation)) is is_withheld
+
+
+def test_response_time_comes_from_the_query_if_the_plan_lacks_its_querier():
+    lab, history, _ = passing_lab(OUTAGE, "from: 150s", SLOW_ANSWERS)
+    history.plan = planned(OUTAGE, "from: 150s")[1]
+    assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == ["response-time"]
+
+
+@pytest.mark.parametrize(("window", "is_withheld"), [("from: 165s", True), ("from: 171s", False)])
+def test_real_switch_is_uncertain_until_the_query_after_a_step_is_answered(window, is_withheld):
+    scenario = SCENARIO.replace("linux-bridge", "class-c")
+    variant, plan = planned(OUTAGE, window, scenario=scenario)
+    lab, _, _ = passing_lab(OUTAGE, window, scenario)
+    real = with_real_switch(plan, variant, "sw", {"n1": "e1", "n2": "e2", "r1": "e3"})
+    records = (item for item in predict(plan).records if not hasattr(item, "switch"))
+    history = History(map(as_recorded_by_a_lab, records), real)
+    assert bool(list(find_untried_races(lab, history, None))) is is_withheld
+
+
+@pytest.mark.parametrize("needs_seeds", [True, False])
+def test_lab_without_further_labs_withholds_only_the_pass_of_a_tool(needs_seeds):
+    scenario = SCENARIO.replace("traffic: {{", "traffic: {{ping: {{omping: [n1, n2], count: 5}}, ").replace(
+        "expect: [", "expect: [{{reports: ping, exit: 0}},\n  "
+    )
+    lab, _, _ = passing_lab(OUTAGE, "from: 111s", scenario)
+    withheld = with_untried_seeds(replace(lab, review=Review(needs_other_seeds=needs_seeds)))
+    lines = [item.line for item in withheld.counterexamples]
+    assert lines == ([lab.plan.expectations[0].where.line] if needs_seeds else [])

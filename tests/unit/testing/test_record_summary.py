@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from _mcast.analysis.observations.model import Arrived, HostDisturbance, TableUpdate
+from _mcast.analysis.observations.model import Arrived, HostDisturbance, Igmp, TableUpdate
 from _mcast.analysis.observations.switch_log import SwitchLog
 from _mcast.testing.fixture.record_summary import RecordSummary
 
@@ -37,3 +37,15 @@ def test_summary_stays_short_and_agrees_with_all_records(look_back_s):
     assert records[0] in selected
     assert len(selected) < 1000
     assert arrivals(summary.covering(records, 0, 30), 0) == arrivals(records, 0)
+
+
+def test_summary_keeps_every_switch_event_of_the_requested_memory():
+    summary, records = RecordSummary(), []
+    for now_s in range(1, 101):
+        records.append(Igmp(at_s=now_s - 0.5, switch="sw", port="p", what="query", source="10.0.0.1"))
+        records += [Arrived(at_s=now_s - 0.5, stream=1, sender="n1", sequence=now_s)] * 100
+        selected = summary.covering(records, now_s, now_s, memory_s=30)
+    times_s = [record.at_s for record in selected if isinstance(record, Igmp)]
+    assert times_s[-30:] == [at_s + 0.5 for at_s in range(70, 100)]
+    assert len(times_s) < 40
+    assert len(selected) < 1000

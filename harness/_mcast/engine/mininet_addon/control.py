@@ -31,6 +31,7 @@ from _mcast.engine.netns.recording.clock import Clock
 from _mcast.errors import HarnessError
 from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.model import Plan
+from ..netns.lab_part import LabContext
 
 _POLL_INTERVAL_S = 0.05
 
@@ -94,7 +95,7 @@ class SwitchController:
         self._clock = Clock(speed=plan.speed)
         ports = [port.name for port in self._switch.ports]
         self._devices = Devices(
-            plan, self._loop, self._clock, _log_record, partial(ExistingFabric, ports=ports)
+            LabContext(plan, self._loop, self._clock, _log_record), partial(ExistingFabric, ports=ports)
         )
         self._up = dict.fromkeys(ports, True)
         self._netlink = NetlinkSocket()

@@ -10,6 +10,7 @@ import time
 import traceback
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 from importlib import import_module
 from types import TracebackType
@@ -27,6 +28,7 @@ from ..common.priority import raised_priority
 from ..common.timeline import Timeline
 from .external.ports import ExternalPort
 from .hosts.reassembly import ReassemblyMonitor
+from .lab_part import LabContext
 from .links.veth_wiring import VethWiring
 from .links.wiring import MakeWiring
 from .linux.namespaces import inside
@@ -97,13 +99,14 @@ class Lab:
         self._softnet = os.open("/proc/net/softnet_stat", os.O_RDONLY | os.O_CLOEXEC)
         self._stack.callback(os.close, self._softnet)
         self._backlog_drops = self._dropped()
-        self._devices = Devices(plan, self._loop, self._clock, emit, wiring, external)
+        self._context = context = LabContext(plan, self._loop, self._clock, emit)
+        self._devices = Devices(context, wiring, external)
         devices = self._devices
         self._deliveries = Deliveries(plan)
         is_live = options.keep is not None or options.controller is not None
         sink = self._deliveries.tee(emit) if is_live else emit
         self._traffic = TrafficSockets(
-            plan, self._loop, self._clock, sink, devices.enter_host, devices.change_membership
+            replace(context, emit=sink), devices.enter_host, devices.change_membership
         )
         devices.on_commands = self._traffic.follow_addresses
         devices.on_reset = self._reopen_sockets
@@ -111,26 +114,19 @@ class Lab:
             plan.programs or plan.booted_nodes or options.controller or options.keep
         )
         devices.runs_programs |= devices.runs_user_programs
-        self._transit = FramesInTransit(plan, devices, self._loop, self._clock, emit)
-        self._repeaters = Repeaters(plan, devices, self._loop, self._clock, emit)
-        self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
+        self._transit = FramesInTransit(context, devices)
+        self._repeaters = Repeaters(context, devices)
+        self._joining = InitialJoins(context, devices, self._traffic)
         self._sandboxes = Sandboxes.for_plan(plan, options.programs, options.images)
         self._power = NodePower(self._sandboxes, self._loop, plan.speed, plan.booted_nodes)
         self._follow_in_sandboxes: Callable[[Action], None] = self._power.follow
         """Applies an action to the sandboxes. The supervisor of the user's programs takes this task over."""
         self._stalls = StallMonitor(self._loop, self._clock, emit)
         self._tools = self._make_tools() if plan.tools or plan.booted_nodes else None
-        self._ears = QuerySniffers(
-            plan,
-            self._loop,
-            self._clock,
-            emit,
-            devices.enter_host,
-            on_all_hosts=options.controller is not None,
-        )
-        self._reassembly = ReassemblyMonitor(plan, self._loop, self._clock, emit, devices.enter_host)
+        self._ears = QuerySniffers(context, devices.enter_host, on_all_hosts=options.controller is not None)
+        self._reassembly = ReassemblyMonitor(context, devices.enter_host)
         self._marks = ClusterMarks(plan, devices.enter_host)
-        self._daemons = RouterDaemons(plan, devices, self._loop, self._clock, emit)
+        self._daemons = RouterDaemons(context, devices)
         self._bulk: list[BulkFlow] = []
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
         self._programs: ScheduledPrograms | None = None
@@ -374,8 +370,7 @@ class Lab:
         return relay
 
     def _make_tools(self) -> Probes:
-        screen = self._stalls.screen
-        return Probes(self._plan, self._loop, self._clock, screen, self._devices, self._mount_namespace)
+        return Probes(replace(self._context, emit=self._stalls.screen), self._devices, self._mount_namespace)
 
     def _start_workloads(self) -> None:
         """Schedule the steps and then the traffic, because simultaneous timers fire in that order."""
@@ -433,7 +428,7 @@ class Lab:
         self._devices.impair(self._plan.impaired)
         self._joining.are_links_impaired = bool(self._plan.impaired)
         parts = self._power, self._fencing.resets, self._devices, self._traffic, self._tools
-        self._booted = BootedNodes(self._plan, *parts, self._loop, self._clock, self._emit)
+        self._booted = BootedNodes(self._context, *parts)
         self._stack.callback(self._booted.close)
         self._booted.start(self._options)
         self._stalls.booting = self._power.booting
@@ -456,7 +451,7 @@ class Lab:
             flow.start()
 
     def _start_connections(self) -> ConnectionProbes:
-        probes = ConnectionProbes(self._plan, self._loop, self._clock, self._emit, self._devices.namespaces)
+        probes = ConnectionProbes(self._context, self._devices.namespaces)
         self._stack.callback(probes.close)
         probes.start()
         return probes
@@ -468,7 +463,7 @@ class Lab:
 
     def _open_fencing(self) -> None:
         follow_reset = (lambda *_: None) if self._tools is None else self._tools.follow_reset
-        resets = NodeResets(self._plan, self._loop, self._clock, self._emit, self._execute, follow_reset)
+        resets = NodeResets(self._context, self._execute, follow_reset)
         self._fencing = FencingDevices(resets, self._loop, self._devices.namespaces)
         self._stack.callback(self._fencing.close)
         self._fencing.open()
@@ -500,13 +495,10 @@ class Lab:
             raise LabError("this lab has not been allowed to run the programs of the scenario")
         assert self._multicast is not None
         self._programs = ScheduledPrograms(
-            self._plan,
+            replace(self._context, emit=self._multicast.emit),
             self._power,
             self._options.programs,
             self._devices.namespaces(),
-            self._loop,
-            self._clock,
-            self._multicast.emit,
             self._daemons.note_program,
         )
         self._stack.callback(self._programs.close)

@@ -15,6 +15,7 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 from typing import Any
 
+from _mcast.algorithms import reachable
 from _mcast.errors import ScenarioError
 from _mcast.plan.serialize.keys import from_keys, to_keys
 from _mcast.plan.types.model import Plan
@@ -132,17 +133,13 @@ def classes() -> dict[str, type]:
 
 @cache
 def _classes(*tools: type[PlanTool]) -> dict[str, type]:
-    found: dict[str, type] = {}
-    waiting: list[type] = [Plan, *tools]
-    while waiting:
-        current = waiting.pop()
-        if current.__name__ in found:
-            continue
-        found[current.__name__] = current
-        if is_dataclass(current):
-            for hint in typing.get_type_hints(current).values():
-                waiting.extend(_named(hint))
-    return found
+    roots: list[type] = [Plan, *tools]
+    return {found.__name__: found for found in reachable(roots, _field_classes)}
+
+
+def _field_classes(owner: type) -> Iterator[type]:
+    for hint in typing.get_type_hints(owner).values() if is_dataclass(owner) else ():
+        yield from _named(hint)
 
 
 def _named(hint: Any) -> Iterator[type]:

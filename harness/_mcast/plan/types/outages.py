@@ -38,14 +38,18 @@ Outages = Mapping[str, tuple[Outage, ...]]
 
 def find_outages(actions: Iterable[Action]) -> Outages:
     """Return each host's outages caused by shutdowns and crashes. ``actions`` must be sorted by time."""
+    return _find_periods(actions, {ActionKind.SHUTDOWN, ActionKind.CRASH}, ActionKind.BOOT)
+
+
+def _find_periods(actions: Iterable[Action], starts: set[ActionKind], end: ActionKind) -> Outages:
     found: dict[str, tuple[Outage, ...]] = {}
     for action in actions:
         before = found.get(action.target, ())
-        if action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH}:
-            clean = action.kind is ActionKind.SHUTDOWN
+        if action.kind in starts:
+            clean = action.kind is not ActionKind.CRASH
             outage = Outage(from_s=action.at_s, clean=clean, is_reset=action.is_unplanned)
             found[action.target] = (*before, outage)
-        elif action.kind is ActionKind.BOOT:
+        elif action.kind is end:
             found[action.target] = (*before[:-1], replace(before[-1], until_s=action.at_s))
     return found
 
@@ -55,13 +59,7 @@ def find_cluster_stops(actions: Sequence[Action]) -> Outages:
 
     The periods are sorted by their start, and can overlap.
     """
-    stops: dict[str, tuple[Outage, ...]] = {}
-    for action in actions:
-        before = stops.get(action.target, ())
-        if action.kind is ActionKind.STOP_COROSYNC:
-            stops[action.target] = (*before, Outage(from_s=action.at_s, clean=True))
-        elif action.kind is ActionKind.START_COROSYNC:
-            stops[action.target] = (*before[:-1], replace(before[-1], until_s=action.at_s))
+    stops = _find_periods(actions, {ActionKind.STOP_COROSYNC}, ActionKind.START_COROSYNC)
     return _combine(find_outages(actions), stops)
 
 

@@ -7,12 +7,13 @@ from functools import cached_property, partial
 from itertools import pairwise
 from operator import attrgetter
 
-from _mcast.algorithms import group_by
+from _mcast.algorithms import group_by, merged
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host import REPORT_DELAY_S
+from ..host_load import longest_delay_s
 
 _REPETITION_S = {Dialect.IGMP: 10.0, Dialect.MLD: 30.0}
 """The time after a join within which Linux repeats an older report. It repeats other reports within 1 s.
@@ -103,7 +104,7 @@ class ReportTimes:
 
     def _report(self, at_s: float, *, is_older: bool) -> Report:
         repetition_s = self._with_lateness(_REPETITION_S[self._dialect] if is_older else 1.0)
-        trigger_s = self._triggers_s[bisect_right(self._triggers_s, max(at_s, 0.0)) - 1]
+        start_s, trigger_s = self._triggers[bisect_right(self._triggers, (max(at_s, 0.0), math.inf)) - 1]
         report, is_delayed = partial(Report, at_s, is_older), at_s > trigger_s + self.lag_s
         times_s = (at_s - self._longest_s - self.lag_s, at_s)
         first, end = (bisect_right(self._queries, (time_s, math.inf)) for time_s in times_s)
@@ -114,7 +115,7 @@ class ReportTimes:
             latest_s = max(ends_s.values()) + postponement_s
             return report(open_s[0], open_s[-1], latest_s, is_postponed=postponement_s > self._longest_s)
         if is_delayed and at_s <= trigger_s + repetition_s + self.lag_s:
-            return report(trigger_s, trigger_s, trigger_s + repetition_s)
+            return report(start_s, trigger_s, trigger_s + repetition_s)
         return report(at_s, at_s, at_s, repetition_s)
 
     def _with_lateness(self, delay_s: float) -> float:
@@ -122,14 +123,15 @@ class ReportTimes:
         return delay_s if self._history.is_predicted else delay_s + min(delay_s / 8, _MAX_LATENESS_S)
 
     @cached_property
-    def _triggers_s(self) -> list[float]:
-        """The times at which a host can report without a query: the start, the steps and programs' joins."""
-        times_s = [0.0, *(step.at_s for step in self._history.steps)]
+    def _triggers(self) -> list[tuple[float, float]]:
+        """The periods in which a host can report without a query: the start, steps and programs' joins."""
+        periods = [(0.0, 0.0), *((step.at_s, step.at_s + step.late_s) for step in self._history.steps)]
+        slack_s = self.lag_s + longest_delay_s(self._history, math.inf)  # a report triggers the next sample
         for log in self._history.multicast.values():
             for before, sample in pairwise((log.sample_at(-math.inf), *log.samples)):
-                if not set(sample.groups) <= set(before.groups):  # the report has triggered the sample
-                    times_s.append(max(sample.previous_s, sample.at_s - self.lag_s / 2))
-        return sorted(times_s)
+                if not set(sample.groups) <= set(before.groups):
+                    periods.append((max(sample.previous_s, sample.at_s - slack_s), sample.at_s))
+        return merged(periods)
 
     def _postponement_s(self, first: int) -> float:
         """Return the time by which later queries can plausibly postpone the answer to the query ``first``."""

@@ -5,16 +5,15 @@ from collections.abc import Callable
 from functools import partial
 
 from _mcast.analysis.observations.boots import BootErrorKind, BootFinished
-from _mcast.engine.common.base import Emit, Options
+from _mcast.engine.common.base import Options
 from _mcast.engine.common.programs import node_folder
 from _mcast.errors import LabError
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.booting import BOOT_LIMIT_S, JOURNAL_DELAY_S
 from _mcast.plan.types.fencing import ResetCause
-from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.model import Action, ActionKind
 from ..fencing.node_resets import NodeResets
+from ..lab_part import LabContext, LabPart
 from ..network.devices import Devices
-from ..recording.clock import Clock
 from ..sandbox.node_power import NodePower
 from ..workloads.probes import Probes
 from ..workloads.traffic import TrafficSockets
@@ -32,30 +31,24 @@ _NETWORK_LIMIT_S = 10.0
 """The time allowed for addresses and carriers after the first boot. Their absence is not an error."""
 
 
-class BootedNodes:
+class BootedNodes(LabPart):
     """The nodes of a lab that run systemd. ``close`` is safe to call in any state."""
 
-    def __init__(  # noqa: PLR0913, PLR0917  the parts of a lab
+    def __init__(
         self,
-        plan: Plan,
+        lab: LabContext,
         power: NodePower,
         resets: NodeResets,
         devices: Devices,
         traffic: TrafficSockets,
         tools: Probes,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
     ) -> None:
-        self._plan = plan
+        super().__init__(lab)
         self._power = power
         self._resets = resets
         self._devices = devices
-        self._streams = BootedStreams(plan, traffic, devices.enter_host, loop)
+        self._streams = BootedStreams(lab.plan, traffic, devices.enter_host, lab.loop)
         self._tools = tools
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._systems: dict[str, BootedSystem] = {}
         self._initial_settings: dict[str, set[Setting]] = {}
         self._heartbeat: Callable[[], None] | None = None

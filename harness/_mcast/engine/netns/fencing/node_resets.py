@@ -5,15 +5,13 @@ from functools import partial
 
 from _mcast.analysis.observations.model import NodeBooted, NodeReset, Remark
 from _mcast.analysis.observations.phrases import describe_reset, format_time
-from _mcast.engine.common.base import Emit
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.fencing import BOOT_S, ResetCause
 from _mcast.plan.types.model import Action, Plan
 from _mcast.plan.types.resets import PowerChange, ResetTracker, with_resets
-from ..recording.clock import Clock
+from ..lab_part import LabContext, LabPart
 
 
-class NodeResets:
+class NodeResets(LabPart):
     """Switches the power of nodes.
 
     ``execute`` is called for each action that resets or boots a node. ``on_change`` is then called with a
@@ -22,21 +20,15 @@ class NodeResets:
 
     def __init__(
         self,
-        plan: Plan,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
+        lab: LabContext,
         execute: Callable[[Action], None],
         on_change: Callable[[Plan, str, float], None],
     ) -> None:
-        self.nodes = tuple(host.name for host in plan.hosts if not host.node)
-        self._tracker = ResetTracker(plan)
+        super().__init__(lab)
+        self.nodes = tuple(host.name for host in lab.plan.hosts if not host.node)
+        self._tracker = ResetTracker(lab.plan)
         self.is_enabled = True
         """Whether resets take place. They are disabled while the daemons exit at the end of a run."""
-        self._plan = plan
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._execute = execute
         self._on_change = on_change
         self._changes: list[PowerChange] = []

@@ -5,37 +5,25 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 
 from _mcast.analysis.observations.model import ReassemblyState
-from _mcast.engine.common.base import Emit
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.fragmented_flows import fragmented_flows
-from _mcast.plan.types.model import Plan
+from ..lab_part import LabContext, LabPart
 from ..linux.fragment_settings import scale_timeout, sysctl_file
-from ..recording.clock import Clock
 
 _POLL_REAL_S = 0.1
 _SOCKSTAT = {4: Path("/proc/thread-self/net/sockstat"), 6: Path("/proc/thread-self/net/sockstat6")}
 
 
-class ReassemblyMonitor:
+class ReassemblyMonitor(LabPart):
     """Watches the reassembly memory of the receivers of fragmented streams."""
 
-    def __init__(
-        self,
-        plan: Plan,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
-        enter_host: Callable[[str], AbstractContextManager[None]],
-    ) -> None:
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
+    def __init__(self, lab: LabContext, enter_host: Callable[[str], AbstractContextManager[None]]) -> None:
+        super().__init__(lab)
         self._enter_host = enter_host
         self._polled_s = 0.0
         self._is_full: dict[tuple[str, int], bool] = {}
-        for flow in fragmented_flows(plan):
+        for flow in fragmented_flows(lab.plan):
             for receiver in flow.receivers:
-                self._is_full[plan.host(receiver).owner, flow.stream.group.version] = False
+                self._is_full[lab.plan.host(receiver).owner, flow.stream.group.version] = False
 
     def scale_timeouts(self) -> None:
         """Divide the timeouts that still have their default values by the speed of the lab."""

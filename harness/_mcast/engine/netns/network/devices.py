@@ -11,22 +11,21 @@ from functools import partial
 from ipaddress import IPv6Address
 
 from _mcast.analysis.observations.model import HostDisturbance, PortState, Remark
-from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from _mcast.net.protocols.interface_state import STACK_SOCKET
 from _mcast.net.protocols.snooping_config import SnoopingConfig
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from _mcast.plan.settings.hosts import igmp_querier, sort_by_querier_address
 from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.implementations import Made
 from _mcast.plan.types.live_ports import LivePort, PortStatus
-from _mcast.plan.types.model import Action, End, Forgery, ImpairedEnd, Plan, PlanHost, PlanStream, PlanSwitch
+from _mcast.plan.types.model import Action, End, Forgery, ImpairedEnd, PlanHost, PlanStream, PlanSwitch
 from _mcast.plan.types.partitions import Partition
 from ..external.ports import ExternalPort
 from ..hosts.host_state import HostStates
+from ..lab_part import LabContext, LabPart
 from ..links.impairments import ImpairedLinks
 from ..links.partitions import Partitions
 from ..links.relay import Relay
@@ -36,7 +35,6 @@ from ..linux.address_setup import wait_for_ipv6_addresses
 from ..linux.namespaces import inside, nsenter_commands
 from ..linux.offload import disable_offload
 from ..linux.sockets import announce, index_of
-from ..recording.clock import Clock
 from ..switches.bond import BondDriver
 from ..switches.bridge_start import start_snooping
 from ..switches.emulated import EmulatedSwitch
@@ -63,7 +61,7 @@ The bridge sends that query on the next kernel tick.
 _LATE_REJOIN = "a repaired LACP member has just missed an LACPDU, so it rejoins only after 27 to 34 s"
 
 
-class Devices:
+class Devices(LabPart):
     """Builds, controls and removes the switches, hosts and links of a lab.
 
     Test traffic is handled elsewhere.
@@ -71,22 +69,17 @@ class Devices:
 
     def __init__(
         self,
-        plan: Plan,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
+        lab: LabContext,
         wiring: MakeWiring = VethWiring,
         external: Mapping[str, ExternalPort] | None = None,
     ) -> None:
+        super().__init__(lab)
+        plan = lab.plan
         self._external = external or {}
-        self._plan = plan
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._real = RealDevices(plan, possible=wiring is VethWiring)
         self._fabric = fabric_of(plan, wiring, self._real)
         self._neighbours = StaticNeighbours(plan, self._fabric)
-        self.routes = LabRoutes(plan, self._fabric, self._neighbours, clock, emit)
+        self.routes = LabRoutes(plan, self._fabric, self._neighbours, lab.clock, lab.emit)
         self._state = HostStates(plan, self._fabric)
         self.on_build: Callable[[], None] = lambda: None
         """Called when the links exist, to configure hosts before their ports negotiate."""
@@ -99,12 +92,12 @@ class Devices:
         self.runs_user_programs = False
         self._switches: dict[str, SwitchDriver] = {}
         self._cables: ImpairedLinks | None = None
-        self._live_ports = LivePorts(plan, self._fabric, self._switches, loop, clock, emit)
-        self._trees = NativeTrees(plan, self._fabric, self._switches, loop, clock, emit)
-        self.guards = StormGuards(plan, self._fabric, loop, clock, emit)
-        self._partitions = Partitions(plan, self._fabric, loop)
-        self.helpers = HostHelpers(plan, loop, clock, self.enter_host)
-        self._bonds = KernelBonds(plan, self._real.bonds, self._fabric, self.helpers, loop, clock, emit)
+        self._live_ports = LivePorts(lab, self._fabric, self._switches)
+        self._trees = NativeTrees(lab, self._fabric, self._switches)
+        self.guards = StormGuards(lab, self._fabric)
+        self._partitions = Partitions(plan, self._fabric, lab.loop)
+        self.helpers = HostHelpers(plan, lab.loop, lab.clock, self.enter_host)
+        self._bonds = KernelBonds(lab, self._real.bonds, self._fabric, self.helpers)
         self._changed: set[str] = set()
         """The interfaces that a step has taken down, or whose addresses it has removed."""
         self._vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}

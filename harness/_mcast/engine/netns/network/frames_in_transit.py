@@ -3,14 +3,11 @@
 from collections.abc import Iterable
 
 from _mcast.analysis.observations.model import Remark
-from _mcast.engine.common.base import Emit
 from _mcast.name_matching import format_names
-from _mcast.net.sockets.loop import Loop
-from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.transit import longest_transit_s
+from ..lab_part import LabContext, LabPart
 from ..linux.namespaces import inside
 from ..linux.qdiscs import Qdisc, read_qdiscs
-from ..recording.clock import Clock
 from .devices import Devices
 
 _QUIET_S = 0.002
@@ -25,15 +22,12 @@ _Qdiscs = dict[tuple[str, tuple[int, int, int]], Qdisc]
 """Queueing disciplines, keyed by the name of their device and by their key in its namespace."""
 
 
-class FramesInTransit:
+class FramesInTransit(LabPart):
     """Runs a lab's event loop until the frames that have been sent so far have arrived."""
 
-    def __init__(self, plan: Plan, devices: Devices, loop: Loop, clock: Clock, emit: Emit) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, devices: Devices) -> None:
+        super().__init__(lab)
         self._devices = devices
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
 
     def propagate(self) -> None:
         """Forward the frames that are in transit until the network is quiet.

@@ -12,14 +12,13 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from _mcast.analysis.observations.model import PortState, StepExecuted
-from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
 from _mcast.net.protocols.link_aggregation import LACP_TICK_S
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.bonds import LACP_PART, REPORTS_EVERY_S, PlanBond, describe_failover
 from _mcast.plan.types.live_ports import PortStatus
-from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.model import Action, ActionKind
 from _mcast.scenario.profiles import DataPlane
+from ..lab_part import LabContext, LabPart
 from ..links.fabric import READY_LIMIT_S, Fabric
 from ..links.impairments import ImpairedLinks
 from ..links.wiring import End
@@ -27,32 +26,21 @@ from ..linux.change_watcher import ChangeWatcher
 from ..linux.interfaces import LINK_CHANGES
 from ..linux.namespaces import inside
 from ..linux.sockets import INTERFACE
-from ..recording.clock import Clock
 from .host_helpers import HostHelpers
 
 IDLE_POLL_S = 1.0
 """The interval at which LACP states are read. The kernel does not report every change."""
 
 
-class KernelBonds:
+class KernelBonds(LabPart):
     """The kernel bonds of a lab. ``bonds`` are those that the scenario describes with ``bond``."""
 
     def __init__(
-        self,
-        plan: Plan,
-        bonds: Sequence[PlanBond],
-        fabric: Fabric,
-        helpers: HostHelpers,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
+        self, lab: LabContext, bonds: Sequence[PlanBond], fabric: Fabric, helpers: HostHelpers
     ) -> None:
-        self._plan = plan
+        super().__init__(lab)
         self._fabric = fabric
         self._helpers = helpers
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._standby = {bond.far_end.device: bond for bond in bonds if bond.partner is None}
         """The bonds that have one active member, by the name of their device."""
         self._negotiating = [bond for bond in bonds if bond.options.runs_lacp]
@@ -60,7 +48,9 @@ class KernelBonds:
         self._nodes = {node for name in self._standby for node in helpers.behind(name)}
         # A balance-rr bond resends the reports of its own stack, but knows no emulated memberships.
         aggregated = {bond.end.device for bond in bonds if bond.partner is not None}
-        self._nodes.update(host.name for host in plan.hosts if host.name in aggregated and not host.emulated)
+        self._nodes.update(
+            host.name for host in lab.plan.hosts if host.name in aggregated and not host.emulated
+        )
         self._active: dict[str, int | None] = {}
         self._watchers: dict[str, ChangeWatcher] = {}
 

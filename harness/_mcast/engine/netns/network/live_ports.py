@@ -5,13 +5,12 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 from _mcast.analysis.observations.model import Remark
-from _mcast.engine.common.base import Emit
 from _mcast.name_matching import format_names
 from _mcast.net.protocols.link_aggregation import LACP_TICK_S
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.resolve.device_names import is_cable
 from _mcast.plan.types.live_ports import LivePort, address_only_interfaces, by_interface
-from _mcast.plan.types.model import End, Plan, PlanHost
+from _mcast.plan.types.model import End, PlanHost
+from ..lab_part import LabContext, LabPart
 from ..links.fabric import Fabric
 from ..links.live_fabric import LiveFabric
 from ..linux import layers
@@ -20,7 +19,6 @@ from ..linux.interfaces import LINK_CHANGES
 from ..linux.link_states import get_link, get_links
 from ..linux.namespaces import inside
 from ..linux.netlink import NetlinkSocket
-from ..recording.clock import Clock
 from .drivers import SwitchDriver
 from .port_monitor import PortMonitor
 
@@ -29,24 +27,14 @@ _NEGOTIATION_LIMIT_S = 10.0
 _UPDELAY_POLL_S = 1.0
 
 
-class LivePorts:
+class LivePorts(LabPart):
     """All live ports of a lab. ``switches`` must contain the drivers before ``negotiate`` is called."""
 
-    def __init__(
-        self,
-        plan: Plan,
-        fabric: Fabric,
-        switches: Mapping[str, SwitchDriver],
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
-    ) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, fabric: Fabric, switches: Mapping[str, SwitchDriver]) -> None:
+        super().__init__(lab)
+        plan = lab.plan
         self._fabric = fabric
-        self._emit = emit
         self._switches = switches
-        self._loop = loop
-        self._clock = clock
         self._monitors = [self._create_monitor(port) for port in plan.live_ports]
         self._watchers: dict[str, ChangeWatcher] = {}
         """For each host, the watcher of the link changes in the namespace of its live ports."""
@@ -59,9 +47,7 @@ class LivePorts:
         return self._fabric
 
     def _create_monitor(self, port: LivePort) -> PortMonitor:
-        return PortMonitor(
-            self._plan, port, self._live_fabric, self._switches, self._loop, self._clock, self._emit
-        )
+        return PortMonitor(self._lab, port, self._live_fabric, self._switches)
 
     def adapter_at(self, end: End) -> PlanHost | None:
         """Return the adapter if a port of the plan stands for a member of a live port, and otherwise None."""

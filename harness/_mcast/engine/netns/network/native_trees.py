@@ -4,15 +4,13 @@ import time
 from collections.abc import Callable, Mapping
 
 from _mcast.analysis.observations.model import PortState
-from _mcast.engine.common.base import Emit
 from _mcast.errors import LabError
-from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.loop import Alarm
 from _mcast.plan.types.live_ports import PortStatus
-from _mcast.plan.types.model import Plan
 from _mcast.plan.types.native_tree import NativeTree
+from ..lab_part import LabContext, LabPart
 from ..links.fabric import Fabric
 from ..linux import link_states
-from ..recording.clock import Clock
 from ..switches.open_vswitch import OpenVSwitch
 from .drivers import SwitchDriver
 
@@ -24,27 +22,16 @@ _STATUSES = {"forwarding": PortStatus.FORWARDING, "disabled": PortStatus.DOWN}
 _TRANSIENT = frozenset({"listening", "learning"})
 
 
-class NativeTrees:
+class NativeTrees(LabPart):
     """The switches of a lab that run their own spanning tree. ``switches`` contains their drivers."""
 
-    def __init__(
-        self,
-        plan: Plan,
-        fabric: Fabric,
-        switches: Mapping[str, SwitchDriver],
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
-    ) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, fabric: Fabric, switches: Mapping[str, SwitchDriver]) -> None:
+        super().__init__(lab)
         self._fabric = fabric
         self._switches = switches
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
-        self._trees = {tree.switch: tree for tree in plan.native_trees}
+        self._trees = {tree.switch: tree for tree in lab.plan.native_trees}
         self._recorded: dict[str, PortStatus] = {}
-        self._poll = Alarm(loop, lambda _: self._record())
+        self._poll = Alarm(lab.loop, lambda _: self._record())
 
     def controls(self, switch: str) -> bool:
         """Return whether a switch decides for itself when its ports forward."""

@@ -7,41 +7,29 @@ partner, but a switch suspends such a member, so it does not count here.
 from collections.abc import Iterable, Mapping, Sequence
 
 from _mcast.analysis.observations.model import PortState
-from _mcast.engine.common.base import Emit
 from _mcast.net.protocols.link_aggregation import LACP_TICK_S
-from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.loop import Alarm
 from _mcast.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from _mcast.plan.types.live_ports import LivePort, PortStatus
-from _mcast.plan.types.model import Plan
+from ..lab_part import LabContext, LabPart
 from ..links.live_fabric import LiveFabric
 from ..links.wiring import End
-from ..recording.clock import Clock
 from .drivers import SwitchDriver
 from .kernel_bonds import IDLE_POLL_S
 
 _WHOLE_PORT = ""
 
 
-class PortMonitor:
+class PortMonitor(LabPart):
     """Connects and disconnects the VLANs of one live port, and records its state."""
 
     def __init__(
-        self,
-        plan: Plan,
-        port: LivePort,
-        fabric: LiveFabric,
-        switches: Mapping[str, SwitchDriver],
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
+        self, lab: LabContext, port: LivePort, fabric: LiveFabric, switches: Mapping[str, SwitchDriver]
     ) -> None:
+        super().__init__(lab)
         self.port = port
-        self._plan = plan
         self._fabric = fabric
         self._switches = switches
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._recorded: dict[str, PortStatus] = {}
         """The last recorded state of the whole port, of each member, and of each VLAN that blocked alone."""
         self._connected: list[End] = []
@@ -50,7 +38,7 @@ class PortMonitor:
         """The time at which each VLAN that is listening or learning starts to forward."""
         self._restarted: set[str] = set()
         self._is_closed = False
-        self._alarm = Alarm(loop, lambda _: self.update())
+        self._alarm = Alarm(lab.loop, lambda _: self.update())
 
     def is_negotiating(self) -> bool:
         """Return whether any member has a carrier but is not in use."""

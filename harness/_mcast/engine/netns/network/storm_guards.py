@@ -14,21 +14,20 @@ from itertools import pairwise
 
 from _mcast.analysis.observations.model import Remark
 from _mcast.config.ovs_commands import VSCTL
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.guest import is_guest_kernel
 from _mcast.errors import HostRefusedError, LoopError
 from _mcast.name_matching import format_names
 from _mcast.net.protocols.fragments import packet_sizes
-from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.loop import Alarm
 from _mcast.net.wire import probe
 from _mcast.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6
 from _mcast.plan.types.devices import HostCommand
 from _mcast.plan.types.model import Cast, Plan
+from ..lab_part import LabContext, LabPart
 from ..links.fabric import Fabric
 from ..linux import matches, nft
 from ..linux.namespaces import inside
 from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from ..recording.clock import Clock
 
 _TABLE = "storm-guard"
 _FIRST_PORT_ID = 0x7F000100
@@ -102,21 +101,18 @@ class _Guard:
                     sender.sendto(_PROBE, (interface, 0))
 
 
-class StormGuards:
+class StormGuards(LabPart):
     """The rate limits on the hosts that bridge, and on the links of a native spanning tree."""
 
-    def __init__(self, plan: Plan, fabric: Fabric, loop: Loop, clock: Clock, emit: Emit) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, fabric: Fabric) -> None:
+        super().__init__(lab)
         self._fabric = fabric
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._guards: dict[tuple[str, str], _Guard] = {}
         """The guards, keyed by device and table."""
         self._rules: list[nft.Rule] = []
         self._stormy_polls = 0
         self._may_loop = False
-        self._alarm = Alarm(loop, lambda _: self._poll())
+        self._alarm = Alarm(lab.loop, lambda _: self._poll())
 
     def start(self, *, runs_programs: bool, runs_user_programs: bool) -> None:
         """Install the limits. This must happen before a loop can be closed."""

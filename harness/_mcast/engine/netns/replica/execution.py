@@ -14,6 +14,7 @@ from _mcast.net.sockets.groups import FAMILIES
 from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from ..hosts.commands import run_commands
+from ..lab_part import LabContext
 from ..linux.interfaces import find_address
 from ..linux.namespaces import inside
 from ..network.devices import Devices
@@ -35,7 +36,7 @@ def run_trial(trial: Trial, _lab_loop: Loop) -> list[Observation]:
         # The timers of the switches must end with the trial, so it does not use the loop of the lab.
         loop = stack.enter_context(closing(Loop()))
         clock = Clock(speed=trial.plan.speed)
-        devices = stack.enter_context(closing(Devices(trial.plan, loop, clock, lambda _: None)))
+        devices = stack.enter_context(closing(Devices(LabContext(trial.plan, loop, clock, lambda _: None))))
         restore_errors: dict[tuple[str, int], str] = {}
         devices.on_build = partial(_restore, trial, devices, restore_errors)
         devices.build()

@@ -10,12 +10,10 @@ from functools import partial
 from _mcast.analysis.observations.model import Record, Remark
 from _mcast.analysis.observations.phrases import format_time
 from _mcast.analysis.observations.program_records import ProgramExited, ProgramRecord, ProgramStarted
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.programs import ProgramSettings, ProgramStartError, StartProgram
-from _mcast.net.sockets.loop import Loop
-from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.model import Action, ActionKind
 from _mcast.plan.types.programs import PlanProgram, ProgramControl, ProgramOperation
-from ..recording.clock import Clock
+from ..lab_part import LabContext, LabPart
 from .node_power import NodePower
 from .supervisor import Supervisor
 
@@ -34,26 +32,20 @@ _Key = tuple[str, str]
 """The name of a program and its host."""
 
 
-class ScheduledPrograms:
+class ScheduledPrograms(LabPart):
     """Starts and signals the programs of a plan. ``close`` kills them."""
 
     def __init__(
         self,
-        plan: Plan,
+        lab: LabContext,
         power: NodePower,
         settings: ProgramSettings,
         networks: Mapping[str, int],
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
         on_daemon: Callable[[str, str], None],
     ) -> None:
-        self._plan = plan
+        super().__init__(lab)
         self._directory = settings.directory
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
-        self._programs = {(program.name, program.host): program for program in plan.programs}
+        self._programs = {(program.name, program.host): program for program in lab.plan.programs}
         self._recorded_until_s = math.inf
         self._running: dict[_Key, ProgramStarted] = {}
         self._ending: dict[_Key, bool] = {}
@@ -64,7 +56,9 @@ class ScheduledPrograms:
         """The programs that have started since their host's last boot."""
         self._restarting: set[_Key] = set()
         """The programs whose next start leaves their files unchanged."""
-        self._supervisor = Supervisor(power, settings, networks, loop, clock, self._observe, on_daemon)
+        self._supervisor = Supervisor(
+            power, settings, networks, lab.loop, lab.clock, self._observe, on_daemon
+        )
 
     def start(self) -> None:
         """Schedule the first start of the programs that start with their hosts."""

@@ -6,36 +6,26 @@ from collections.abc import Iterator
 from ipaddress import ip_network
 
 from _mcast.analysis.observations.model import ClusterAddress
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.host_programs import address_of
 from _mcast.net.protocols.totem.program import DOWNCHECK_S
 from _mcast.net.sockets.groups import FAMILIES, sockaddr
 from _mcast.net.sockets.interfaces import interfaces
 from _mcast.net.sockets.local_addresses import own_addresses
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Plan
 from _mcast.plan.workloads.corosync import PlanCorosync
+from ..lab_part import LabContext, LabPart
 from ..network.devices import Devices
-from ..recording.clock import Clock
 
 
-class AddressWatch:
+class AddressWatch(LabPart):
     """Checks the addresses of one node on request, and then periodically while one of them is unusable."""
 
-    def __init__(
-        self,
-        plan: Plan,
-        tool: PlanCorosync,
-        host: str,
-        loop: Loop,
-        clock: Clock,
-        devices: Devices,
-        emit: Emit,
-    ) -> None:
+    def __init__(self, lab: LabContext, tool: PlanCorosync, host: str, devices: Devices) -> None:
+        super().__init__(lab)
         self._tool, self._host = tool, host
-        self._loop, self._clock, self._devices, self._emit = loop, clock, devices, emit
-        self._ports = dict(_find_ports(plan, tool, host))
+        self._loop, self._clock, self._devices, self._emit = lab.loop, lab.clock, devices, lab.emit
+        self._ports = dict(_find_ports(lab.plan, tool, host))
         self._states = dict.fromkeys(self._ports, ("", ""))
         self._is_scheduled = False
         self.problem = ""

@@ -6,12 +6,10 @@ from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
 from _mcast.analysis.observations.connection_log import connections_record
-from _mcast.engine.common.base import Emit
 from _mcast.net.protocols.firewall.packet import VRRP
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.connections import PlanConnections
-from _mcast.plan.types.model import ExpectConnections, Plan
-from ..recording.clock import Clock
+from _mcast.plan.types.model import ExpectConnections
+from ..lab_part import LabContext, LabPart
 from .neighbour_faults import find_neighbour_faults
 from .path_probes import Probes
 from .paths import Path
@@ -25,21 +23,18 @@ _AFTER_STEPS_S = 1e-6
 _FINISH_LIMIT_S = 5.0
 
 
-class ConnectionProbes:
+class ConnectionProbes(LabPart):
     """Runs all connection probes of a lab. ``namespaces`` returns the current namespace of each node."""
 
-    def __init__(
-        self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, namespaces: Callable[[], Mapping[str, int]]
-    ) -> None:
-        self._plan = plan
-        self._entries = plan.connections
+    def __init__(self, lab: LabContext, namespaces: Callable[[], Mapping[str, int]]) -> None:
+        super().__init__(lab)
+        self._entries = lab.plan.connections
         self._paths = {entry.name: [_path(entry, *pair) for pair in entry.pairs] for entry in self._entries}
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._namespaces = namespaces
         self._remaining_s = {at_s for entry in self._entries for at_s in entry.times_s}
-        self._evaluated_s = {item.at_s for item in plan.expectations if isinstance(item, ExpectConnections)}
+        self._evaluated_s = {
+            item.at_s for item in lab.plan.expectations if isinstance(item, ExpectConnections)
+        }
         self._active: dict[float, Probes] = {}
 
     def start(self) -> None:

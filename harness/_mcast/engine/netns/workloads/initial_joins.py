@@ -15,9 +15,7 @@ from collections.abc import Callable
 from functools import cached_property
 
 from _mcast.analysis.observations.model import Remark
-from _mcast.engine.common.base import Emit
 from _mcast.net.protocols.dialect import Dialect
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.settings.hosts import (
     LearningCertainty,
     count_initial_groups,
@@ -28,11 +26,11 @@ from _mcast.plan.settings.hosts import (
     refuses_group,
 )
 from _mcast.plan.types.live_ports import by_interface
-from _mcast.plan.types.model import Cast, PeerKind, Plan, PlanHost, PlanStream, PlanSwitch, Port
+from _mcast.plan.types.model import Cast, PeerKind, PlanHost, PlanStream, PlanSwitch, Port
 from _mcast.plan.types.multicast_paths import find_domains
 from _mcast.plan.types.routing import following_interfaces, proxy_upstreams, stays_on_link
+from ..lab_part import LabContext, LabPart
 from ..network.devices import Devices
-from ..recording.clock import Clock
 from ..switches.kernel_bridge import KernelBridge
 from .traffic import TrafficSockets
 
@@ -54,18 +52,14 @@ kernel's per-CPU queue of 1000 frames.
 Join = tuple[PlanHost, PlanStream]
 
 
-class InitialJoins:
+class InitialJoins(LabPart):
     """Makes the hosts join the multicast groups of which they are members when the scenario starts."""
 
-    def __init__(
-        self, plan: Plan, devices: Devices, traffic: TrafficSockets, loop: Loop, clock: Clock, emit: Emit
-    ) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, devices: Devices, traffic: TrafficSockets) -> None:
+        super().__init__(lab)
+        plan = lab.plan
         self._devices = devices
         self._traffic = traffic
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._groups = count_initial_groups(plan)
         self.are_links_impaired = False
         """Whether the impairments of the plan already apply, and can drop reports."""

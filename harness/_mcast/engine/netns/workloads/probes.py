@@ -13,7 +13,6 @@ from dataclasses import replace
 from functools import partial
 
 from _mcast.analysis.observations.model import ClusterLost, HostDisturbance, Record
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.corosync_config import node_files
 from _mcast.engine.common.corosync_log import reject_request
 from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
@@ -31,6 +30,7 @@ from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.corosync import PlanCorosync
 from _mcast.plan.workloads.corosync_paths import CONFIG_FILE
 from _mcast.scenario.cluster_config.corosync_safety import has_quorum_device
+from ..lab_part import LabContext, LabPart
 from ..linux.interfaces import interface_of
 from ..linux.sockets import announce
 from ..network.devices import Devices
@@ -72,27 +72,17 @@ _REPORT_TICKS = 3
 """The longest delay of the first report (``igmp_ifc_start_timer`` in net/ipv4/igmp.c)."""
 
 
-class Probes:
+class Probes(LabPart):
     """Runs all probe tools of a lab.
 
     No socket or process is created until ``open`` is called, and ``close`` is safe to call in any state.
     """
 
-    def __init__(
-        self,
-        plan: Plan,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
-        devices: Devices,
-        sandbox_of: Callable[[str], int],
-    ) -> None:
+    def __init__(self, lab: LabContext, devices: Devices, sandbox_of: Callable[[str], int]) -> None:
         """Initialise the tools. ``sandbox_of`` returns the mount namespace of a host's sandbox."""
+        super().__init__(lab)
+        plan = lab.plan
         self._sandbox_of = sandbox_of
-        self._plan = plan
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._devices = devices
         self._watches: dict[tuple[int, str], AddressWatch] = {}
         """The cluster nodes whose addresses can differ from the plan, keyed by cluster and host."""
@@ -107,7 +97,7 @@ class Probes:
         """The programs whose start has been scheduled."""
         self.when_booted: Callable[[str, Callable[[], None]], None] = lambda _, start: start()
         """Calls a function as soon as a node is no longer booting."""
-        self.early_joins = _EarlyJoins(plan, loop, clock, devices)
+        self.early_joins = _EarlyJoins(plan, lab.loop, lab.clock, devices)
 
     # --- phases -------------------------------------------------------------------------------------------
 
@@ -169,7 +159,7 @@ class Probes:
             return None  # the node's own files determine its addresses
         if not may_change_addresses(plan, host):
             return None
-        watch = AddressWatch(plan, tool, host.name, self._loop, self._clock, self._devices, self._emit)
+        watch = AddressWatch(replace(self._lab, plan=plan), tool, host.name, self._devices)
         return self._watches.setdefault((tool.number, host.name), watch)
 
     def _record(self, record: Record) -> None:

@@ -6,41 +6,28 @@ host's own queries are not captured.
 
 from functools import partial
 
-from _mcast.engine.common.base import Emit
 from _mcast.net.protocols.dialect import read
 from _mcast.net.sockets.bpf import CONTROL_FRAMES
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Tap
 from _mcast.net.wire.ethernet import is_addressed_to
 from _mcast.net.wire.membership import Query
 from _mcast.plan.resolve.addresses import mac_bytes
-from _mcast.plan.types.model import Plan, PlanHost
+from _mcast.plan.types.model import PlanHost
+from ..lab_part import LabContext, LabPart
 from ..linux.interfaces import interface_of
 from ..linux.namespaces import Enter
-from ..recording.clock import Clock
 from ..recording.journal import LabJournal
 
 
-class QuerySniffers:
+class QuerySniffers(LabPart):
     """Captures queries on hosts between ``start`` and ``close``."""
 
-    def __init__(
-        self,
-        plan: Plan,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
-        enter_host: Enter,
-        *,
-        on_all_hosts: bool = False,
-    ) -> None:
+    def __init__(self, lab: LabContext, enter_host: Enter, *, on_all_hosts: bool = False) -> None:
         """Prepare the hosts whose queries the plan expects, or all hosts if a test may ask for any."""
+        super().__init__(lab)
         self._hosts = tuple(
-            host for host in plan.hosts if on_all_hosts or host.name in plan.query_recording_hosts
+            host for host in lab.plan.hosts if on_all_hosts or host.name in lab.plan.query_recording_hosts
         )
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._enter_host = enter_host
         self._taps: dict[str, tuple[Tap, LabJournal]] = {}
 

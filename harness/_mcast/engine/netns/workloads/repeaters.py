@@ -10,18 +10,16 @@ from typing import NamedTuple
 
 from _mcast.analysis.observations.model import Record, Repeated
 from _mcast.analysis.observations.program_records import ProgramStarted
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.guest import is_guest_kernel
 from _mcast.errors import LoopError
 from _mcast.net.sockets.bpf import forwarded_probes
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import Frame, Tap
 from _mcast.net.wire import ethernet, probe
-from _mcast.plan.types.model import Action, Plan
+from _mcast.plan.types.model import Action
 from _mcast.text import join_names
+from ..lab_part import LabContext, LabPart
 from ..network.devices import Devices
 from ..network.storm_guards import command_words, may_bridge_frames, may_redirect_frames, planned_words
-from ..recording.clock import Clock
 from .traffic import sender_numbers
 
 _STORM_COPIES = 100
@@ -44,16 +42,13 @@ class _Copy(NamedTuple):
     route: tuple[str, int, bytes]
 
 
-class Repeaters:
+class Repeaters(LabPart):
     """Watches the hosts on which the user's programs or commands can repeat the datagrams of a stream."""
 
-    def __init__(self, plan: Plan, devices: Devices, loop: Loop, clock: Clock, emit: Emit) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, devices: Devices) -> None:
+        super().__init__(lab)
         self._devices = devices
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
-        self._streams = {stream.number: stream.name for stream in plan.streams}
+        self._streams = {stream.number: stream.name for stream in lab.plan.streams}
         self._taps: dict[str, Tap] = {}
         self._recorded: set[tuple[int, str]] = set()
         self._copies: Counter[_Copy] = Counter()

@@ -8,29 +8,23 @@ from functools import partial
 from pathlib import Path
 
 from _mcast.analysis.observations.model import Remark
-from _mcast.engine.common.base import Emit
 from _mcast.net.protocols.dialect import Dialect
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.memberships import read_table
-from _mcast.plan.types.model import Plan
+from ..lab_part import LabContext, LabPart
 from ..network.devices import Devices
-from ..recording.clock import Clock
 
 _CHECK_EVERY_S = 1.0
 _IPROUTE2 = frozenset({"ip", "bridge", "tc"})
 """These commands open a routing socket, but are not daemons."""
 
 
-class RouterDaemons:
+class RouterDaemons(LabPart):
     """Watches the routers that run programs of the user, and recognises daemons by their sockets."""
 
-    def __init__(self, plan: Plan, devices: Devices, loop: Loop, clock: Clock, emit: Emit) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, devices: Devices) -> None:
+        super().__init__(lab)
         self._devices = devices
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
-        self._unwatched = {router.owner for router in plan.routers}
+        self._unwatched = {router.owner for router in lab.plan.routers}
         self._known_sockets: dict[str, set[str]] = {}
         """The routing sockets of each entered router that need no further search."""
         self._has_lost_querier: set[str] = set()

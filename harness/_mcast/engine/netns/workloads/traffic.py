@@ -21,15 +21,14 @@ from typing import Protocol
 from _mcast.analysis.observations.membership import INTERFACE_CHANGED
 from _mcast.analysis.observations.model import HostDisturbance, Membership, Sent
 from _mcast.engine.common.arrivals import ArrivalBuffer
-from _mcast.engine.common.base import Emit
 from _mcast.net.sockets.groups import InterfaceSelector, count_drops
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import newly_dropped
 from _mcast.net.wire import probe
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
 from _mcast.plan.workloads.send_times import SendTimes
 from _mcast.plan.workloads.shared_sockets import find_socket_sharing_streams
+from ..lab_part import LabContext, LabPart
 from ..linux.error_hints import SystemCallError
 from ..linux.interfaces import find_address, interface_of
 from ..linux.namespaces import Enter
@@ -46,7 +45,7 @@ from ..linux.sockets import (
     portless_payload,
     set_socket_limits,
 )
-from ..recording.clock import Clock, to_microseconds
+from ..recording.clock import to_microseconds
 from .batch_receive import BatchReader
 from .stream_senders import NO_ADDRESS, StreamSenders
 
@@ -93,20 +92,16 @@ class _SentBatch:
     error: str
 
 
-class TrafficSockets:
+class TrafficSockets(LabPart):
     """The sockets on which the lab's hosts send and receive streams.
 
     ``open`` creates the sockets, and ``close`` closes them.
     """
 
-    def __init__(
-        self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, enter: Enter, changed: MembershipChanged
-    ) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, enter: Enter, changed: MembershipChanged) -> None:
+        super().__init__(lab)
+        plan = lab.plan
         self._changed = changed
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._enter = enter
         self._hosts = {host.name: host for host in plan.hosts}
         self._numbers = sender_numbers(plan)

@@ -65,8 +65,8 @@ class ParsedReply:
 class ParsedStatistics:
     """A tool's final unicast or multicast statistics for one peer.
 
-    ``first`` is the sequence number of the first reply, if printed. ``lasted_s`` is the duration that ssmping
-    reports. Round-trip times are in seconds, and are None if none were measured.
+    ``first`` is the sequence number of the first reply, if printed. Round-trip times are in seconds,
+    and are None if none were measured.
     """
 
     peer: str
@@ -75,7 +75,6 @@ class ParsedStatistics:
     received: int
     duplicates: int = 0
     first: int | None = None
-    lasted_s: float | None = None
     least_s: float | None = None
     mean_s: float | None = None
     most_s: float | None = None
@@ -215,7 +214,7 @@ _S_ANSWER = re.compile(
     r" dist=(?P<dist>\S+) time=(?P<time>-?[\d.]+) ms(?P<dup> \(DUP!\))?"
 )
 _S_TITLE = re.compile(r"^--- (?P<peer>\S+) statistics ---")
-_S_SENT = re.compile(r"^(?P<sent>\d{1,18}) packets transmitted, time (?P<time>\d{1,18}) ms")
+_S_SENT = re.compile(r"^(?P<sent>\d{1,18}) packets transmitted, time \d{1,18} ms")
 _S_CAST = re.compile(r"^(?P<cast>unicast|multicast):\s*$")
 _S_RECEIVED = re.compile(
     r"^\s*(?P<received>\d{1,18}) packets received, -?\d+% packet loss"
@@ -232,12 +231,11 @@ _M_END = re.compile(
 class SsmpingParser:
     """A parser for ssmping and asmping lines. It combines multi-line statistics into one event."""
 
-    __slots__ = ("_cast", "_lasted_s", "_peer", "_pending", "_sent")
+    __slots__ = ("_cast", "_peer", "_pending", "_sent")
 
     def __init__(self) -> None:
         self._peer = ""
         self._sent = 0
-        self._lasted_s: float | None = None
         self._cast: AnswerCast | None = None
         self._pending: ParsedStatistics | None = None
 
@@ -272,7 +270,7 @@ class SsmpingParser:
         if title := _S_TITLE.match(line):
             self._peer, self._cast = title["peer"], None
         elif sent := _S_SENT.match(line):
-            self._sent, self._lasted_s = int(sent["sent"]), int(sent["time"]) / _MS
+            self._sent = int(sent["sent"])
         elif cast := _S_CAST.match(line):
             self._cast = AnswerCast(cast["cast"])
         elif self._cast is not None and (match := _S_RECEIVED.match(line)):
@@ -282,7 +280,6 @@ class SsmpingParser:
                 sent=self._sent,
                 received=int(match["received"]),
                 first=int(match["first"]) if match["first"] else None,
-                lasted_s=self._lasted_s,
             )
             self._cast = None
             # If there were no replies, no round-trip line follows.

@@ -139,15 +139,12 @@ def test_asmping_output_with_multicast_outage_is_parsed():
     unicast_figures, multicast_figures = seen[-2:]
     assert (unicast_figures.sent, unicast_figures.received, unicast_figures.first) == (9, 9, None)
     assert (multicast_figures.sent, multicast_figures.received, multicast_figures.first) == (9, 5, 1)
-    assert multicast_figures.lasted_s == pytest.approx(9.001)
     assert multicast_figures.deviation_s == pytest.approx(0.000030)
 
 
 def test_asmping_output_without_multicast_is_parsed():
     *_, figures = events(SsmpingParser(), sample("asmping-blocked.txt"))
-    assert figures == ParsedStatistics(
-        peer="10.77.0.1", cast=AnswerCast.MULTICAST, sent=4, received=0, lasted_s=pytest.approx(4.001)
-    )
+    assert figures == ParsedStatistics(peer="10.77.0.1", cast=AnswerCast.MULTICAST, sent=4, received=0)
 
 
 def test_ssmping_events_use_source_as_peer():
