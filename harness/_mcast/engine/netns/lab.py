@@ -290,13 +290,11 @@ class Lab:
         self._ears.start()
         streams = self._create_streams()
         lockstep = Lockstep(
-            self._plan,
+            self._context,
             self._power,
             self._options.programs,
             self._devices.namespaces(),
             self._executor_for,
-            self._loop,
-            self._clock,
             self._multicast,
             streams=streams,
             transit=self._transit,
@@ -335,11 +333,9 @@ class Lab:
 
     def _create_daemon(self, keep: PersistentLabSettings) -> LabDaemon:
         daemon = LabDaemon(
+            self._context,
             keep,
-            self._plan,
             self._devices,
-            self._loop,
-            self._clock,
             power=self._power,
             on_entry=self._note_entry,
             allow_host_control=self._options.allow_host_control,
@@ -354,7 +350,7 @@ class Lab:
 
     def _create_streams(self) -> LiveTraffic:
         members_of = self._devices.members_of
-        return LiveTraffic(self._plan, self._traffic, self._deliveries, members_of, self._loop, self._clock)
+        return LiveTraffic(self._context, self._traffic, self._deliveries, members_of)
 
     def _accept_commands(
         self, streams: LiveTraffic, request: AcceptCommands, timeline: LiveTimeline
@@ -442,9 +438,7 @@ class Lab:
     def _start_bulk(self) -> None:
         for planned in self._plan.bulk:
             assert self._devices.relay is not None
-            flow = BulkFlow(
-                self._plan, planned, self._loop, self._clock, self._devices.enter_host, self._devices.relay
-            )
+            flow = BulkFlow(self._context, planned, self._devices.enter_host, self._devices.relay)
             self._stack.callback(flow.close)
             self._followers.append(flow.follow)
             self._bulk.append(flow)

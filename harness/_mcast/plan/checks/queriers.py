@@ -2,6 +2,7 @@
 
 from ipaddress import ip_address
 
+from _mcast.net.addresses import try_parse
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.wire.membership import Address
 from _mcast.scenario.sections.expectations import Queries, RouterState
@@ -96,9 +97,7 @@ class QuerierReader(Reader):
 
     def _addresses(self, source: str, dialect: Dialect, loc: Loc) -> tuple[Address, ...]:
         """Resolve ``source``, a literal address or a device name, to query source addresses."""
-        try:
-            address = ip_address(source)
-        except ValueError:
+        if (address := try_parse(ip_address, source)) is None:
             return self._addresses_of(source, dialect, loc)
         if not dialect.matches_family(address):
             self.errors.add(

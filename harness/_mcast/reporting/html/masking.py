@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from _mcast.assumptions import Assumption
+from _mcast.net.addresses import try_parse
 from _mcast.plan.types.by_protocol import ByProtocol
 from _mcast.plan.types.filters import FilterKind
 from _mcast.plan.types.model import Plan, PlanHost
@@ -247,9 +248,7 @@ class Mask:
         return self._addresses[known]
 
     def _address(self, text: str) -> str:
-        try:
-            address = ip_address(text)
-        except ValueError:  # It may be a mistyped address.
+        if (address := try_parse(ip_address, text)) is None:  # It may be a mistyped address.
             return self._hidden(text)
         if any(address in network for network in (_UNMASKED if address.version == 4 else _UNMASKED6)):
             return text

@@ -14,6 +14,7 @@ from xml.parsers import expat
 from _mcast.config.cluster import ClusterConfig, ClusterNode, Program, QuorumOptions, Ring, Times, Transport
 from _mcast.config.corosync_keys import CMAN_ROOT, find_key, key_names
 from _mcast.errors import Problem, ScenarioError
+from _mcast.net.addresses import try_parse
 from _mcast.net.protocols.totem.group import PORT
 from _mcast.net.wire.membership import Address
 from ..source.reader import MAX_DEPTH
@@ -180,9 +181,7 @@ class _Reader:
         written = multicast.attributes.get("addr")
         if written is None:
             return None
-        try:
-            group = ip_address(written)
-        except ValueError:
+        if (group := try_parse(ip_address, written)) is None:
             self._add_error(multicast, f"addr: {written!r} is not an IP address")
             return None
         if not group.is_multicast:

@@ -8,6 +8,7 @@ from pathlib import Path
 from _mcast.config.cluster import MAX_LINKS, ClusterConfig, ClusterNode, Program, Times, Transport
 from _mcast.config.corosync_keys import NETWORK_SECTIONS, ONLY_KNET, key_names
 from _mcast.errors import Problem, ScenarioError
+from _mcast.net.addresses import try_parse
 from _mcast.net.protocols.totem.group import PORT
 from _mcast.net.wire.membership import Address
 from ..source.suggestions import closest
@@ -174,9 +175,7 @@ class _Reader:
         entry = interface.last("mcastaddr")
         if entry is None:
             return None
-        try:
-            group = ip_address(entry.value)
-        except ValueError:
+        if (group := try_parse(ip_address, entry.value)) is None:
             self._add_error(entry, f"mcastaddr: {entry.value!r} is not an IP address")
             return None
         if not transport.needs_multicast:

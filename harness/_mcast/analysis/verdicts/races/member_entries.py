@@ -10,6 +10,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property
+from ipaddress import ip_address
 from itertools import pairwise, product
 from operator import attrgetter
 
@@ -20,11 +21,12 @@ from _mcast.analysis.observations.spans import Periods, intersect, normalise, su
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.effects import Unregistered
+from _mcast.net.protocols.port_groups import StaticGroup
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.protocols.snooping_config import RelayTo
 from _mcast.plan.types.model import ActionKind
 from _mcast.scenario.profiles import DataPlane
-from .report_times import TIME, Report, ReportTimes
+from .report_times import EXPIRIES, TIME, Report, ReportTimes
 
 DEFAULT_RESPONSE_S = 10.0
 _FLOOD = Unregistered.FLOOD.value
@@ -124,6 +126,9 @@ class MemberEntries:
         return intersect(periods, normalise((from_s + delay_s, until_s) for from_s, until_s in known))
 
     def _bound(self, updates: list[TableUpdate], *, has_others: bool) -> Bounds:
+        entry = StaticGroup(group=ip_address(updates[0].group), port=updates[0].port)
+        if self._configs and all(entry in config.static_groups for config in self._configs.values()):
+            return Bounds(certain=((0.0, math.inf),))
         reports = self._reports.reports_of(updates, min(self._intervals_s.values()))
         removals = (update for update in updates if not (update.present or self._is_expiry(update, reports)))
         removals_s = [-math.inf, *map(TIME, removals), math.inf]
@@ -151,7 +156,7 @@ class MemberEntries:
         count = bisect_left(reports, removal.at_s, key=TIME)
         if count and removal.cause.kind is CauseKind.READ_FROM_LINUX_BRIDGE:
             return removal.at_s + self._reports.lag_s >= next(self._expiries_s(reports[count - 1].at_s))
-        return removal.cause.kind in {CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED}
+        return removal.cause.kind in EXPIRIES
 
     def _can_be_suppressed(self, report: Report) -> bool:
         """Return whether the switch forwards older reports to the other members in the period of a report."""

@@ -34,7 +34,7 @@ from _mcast.plan.types.tools import PlanTool
 from _mcast.plan.workloads.probe_replies import all_reply_streams
 from _mcast.scenario.profiles import DataPlane
 from _mcast.verdict.counterexamples import as_counterexample
-lazy from _mcast.analysis.explanation import explain
+lazy from _mcast.analysis.explanation import HopKind, explain
 from ..defaults.vendor_defaults import Domain, Evaluated
 from ..model import Status
 from ..pairs import Pair, select
@@ -321,14 +321,16 @@ class RandomOutcomes:
     ) -> Iterator[str]:
         """Yield the causes of the uncertain member entries that can reverse a pass."""
         subject = getattr(expectation, "subject", None)
+        pairs = cache(lambda: list(self._pairs(expectation, None)))
         deadlines_s = _deadlines_s(expectation, evaluated)
         outages: dict[str, list[tuple[float, float]]] = {}
         causes: dict[str, None] = {}
         for place, from_s, until_s, cause in self._uncertain_periods(evaluated, domain):
             if any(from_s < at_s < until_s for at_s in deadlines_s) or (not subject and cause in _RECURRING):
                 yield cause
-            causes[cause] = None
-            for host in self._hosts_by_place.get(place, evaluated.receivers):
+            times_s = max(from_s, evaluated.from_s), min(until_s, evaluated.until_s)
+            for host in self._receivers_behind(place, pairs(), times_s):
+                causes[cause] = None
                 outages.setdefault(host, []).append((from_s, until_s))
         if subject is not None and causes:
             worst_case = self._history.with_outages(subject.streams, outages)
@@ -351,9 +353,25 @@ class RandomOutcomes:
                     if evaluated.from_s < until_s and from_s < evaluated.until_s:
                         yield (device, port), from_s, until_s, entries.cause(group, from_s, until_s)
 
+    def _receivers_behind(
+        self, place: tuple[str, str], pairs: list[Pair], times_s: tuple[float, float]
+    ) -> set[str]:
+        """Return the hosts that may need a port. The path of a datagram can change between two times."""
+        if place in self._hosts_by_place:
+            return {self._hosts_by_place[place]}
+        if len(pairs) > _MAX_TRACED_PAIRS or self._plan.routes or self._plan.vxlans:
+            return {pair.receiver for pair in pairs}
+        found = set()
+        for pair, at_s in product(pairs, times_s):
+            hops = explain(self._history, pair.stream, pair.sender, pair.receiver, at_s).hops
+            ports = {(hop.device, hop.port) for hop in hops if hop.kind is HopKind.SWITCH}
+            if place in ports or not all(hop.passes for hop in hops):
+                found.add(pair.receiver)
+        return found
+
     @cached_property
-    def _hosts_by_place(self) -> dict[tuple[str, str], tuple[str]]:
-        return {(host.switch, host.port): (host.name,) for host in self._plan.hosts}
+    def _hosts_by_place(self) -> dict[tuple[str, str], str]:
+        return {(host.switch, host.port): host.name for host in self._plan.hosts}
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:

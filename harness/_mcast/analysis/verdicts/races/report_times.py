@@ -1,7 +1,7 @@
 """Find the period in which each report of a run could have arrived with another random delay."""
 
 import math
-from bisect import bisect_left, bisect_right
+from bisect import bisect_right
 from dataclasses import dataclass
 from functools import cached_property, partial
 from itertools import pairwise
@@ -22,6 +22,7 @@ This is the unsolicited report interval. On a new interface, Linux 6.1 can repea
 """
 _MAX_LATENESS_S = 0.64
 _NEGLIGIBLE_PROBABILITY = 0.001
+EXPIRIES = frozenset({CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED})
 TIME = attrgetter("at_s")
 
 
@@ -53,8 +54,10 @@ class ReportTimes:
         events = history.switches.until(device, math.inf)
         messages = [item for item in events if isinstance(item, Igmp) and item.protocol == dialect.value]
         queries = (item for item in messages if item.what == "query")
+        stacks = (host.emulated[dialect] for host in history.plan.hosts if dialect in host.emulated)
+        extra_s = max((stack.extra_delay_s for stack in stacks), default=0.0)
         # The records of earlier releases lack the max response time.
-        self._queries = sorted((item.at_s, item.max_response_s or response_s) for item in queries)
+        self._queries = sorted((item.at_s, (item.max_response_s or response_s) + extra_s) for item in queries)
         self._longest_s = self._with_lateness(max((delay_s for _, delay_s in self._queries), default=0.0))
         pending_s = (at_s for at_s, delay_s in self._queries if at_s + delay_s > history.last_at_s)
         self.open_query_s = min(pending_s, default=-math.inf)
@@ -73,10 +76,12 @@ class ReportTimes:
         received = sorted((item.at_s, item.what != self._newest) for item in messages)
         if not self._is_complete:
             received = received or [(update.at_s, False) for update in updates if update.present]
-            expiries_s = [item.at_s for item in updates if item.cause.kind is CauseKind.MEMBER_AGED]
+            expiries_s = [item.at_s for item in updates if item.cause.kind in EXPIRIES]
+            recorded = list(received)
             for query_s, delay_s in self._queries:  # each was answered, unless the entry expired too early
-                if bisect_left(expiries_s, query_s) == bisect_left(expiries_s, query_s + interval_s):
-                    received.append((query_s + delay_s / 2, received[-1][1]))
+                count = bisect_right(recorded, (query_s + delay_s, True))
+                if count and not any(query_s <= at_s < query_s + interval_s for at_s in expiries_s):
+                    received.append((query_s + delay_s / 2, recorded[count - 1][1]))
         reports = []
         for at_s, is_older in sorted(received):
             count = bisect_right(updates, at_s + self.lag_s, key=TIME)

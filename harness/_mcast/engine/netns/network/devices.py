@@ -79,7 +79,7 @@ class Devices(LabPart):
         self._real = RealDevices(plan, possible=wiring is VethWiring)
         self._fabric = fabric_of(plan, wiring, self._real)
         self._neighbours = StaticNeighbours(plan, self._fabric)
-        self.routes = LabRoutes(plan, self._fabric, self._neighbours, lab.clock, lab.emit)
+        self.routes = LabRoutes(lab, self._fabric, self._neighbours)
         self._state = HostStates(plan, self._fabric)
         self.on_build: Callable[[], None] = lambda: None
         """Called when the links exist, to configure hosts before their ports negotiate."""
@@ -96,7 +96,7 @@ class Devices(LabPart):
         self._trees = NativeTrees(lab, self._fabric, self._switches)
         self.guards = StormGuards(lab, self._fabric)
         self._partitions = Partitions(plan, self._fabric, lab.loop)
-        self.helpers = HostHelpers(plan, lab.loop, lab.clock, self.enter_host)
+        self.helpers = HostHelpers(lab, self.enter_host)
         self._bonds = KernelBonds(lab, self._real.bonds, self._fabric, self.helpers)
         self._changed: set[str] = set()
         """The interfaces that a step has taken down, or whose addresses it has removed."""

@@ -10,26 +10,23 @@ from _mcast.analysis.observations.model import UserspaceRouting
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.host_queriers import QuerierRole
 from _mcast.net.protocols.dialect import Dialect
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.settings.hosts import mld_version
-from _mcast.plan.types.model import ActionKind, End, Plan, PlanHost
+from _mcast.plan.types.model import ActionKind, End, PlanHost
 from ..hosts.emulated_host import EmulatedHost
 from ..hosts.failover_reports import FailoverReporter
 from ..hosts.multicast_router import MulticastRouters
 from ..hosts.packet_injection import Forger
 from ..hosts.router import RouterQuerier, advertised_intervals
+from ..lab_part import LabContext, LabPart
 from ..linux.interfaces import interface_of
 from ..linux.namespaces import Enter
-from ..recording.clock import Clock
 
 
-class HostHelpers:
+class HostHelpers(LabPart):
     """The helpers of all hosts, by host name. ``enter`` enters the namespace of a host."""
 
-    def __init__(self, plan: Plan, loop: Loop, clock: Clock, enter: Enter) -> None:
-        self._plan = plan
-        self._loop = loop
-        self._clock = clock
+    def __init__(self, lab: LabContext, enter: Enter) -> None:
+        super().__init__(lab)
         self._enter = enter
         self.queriers: dict[tuple[Dialect, str], RouterQuerier] = {}
         self.emulated: dict[str, EmulatedHost] = {}

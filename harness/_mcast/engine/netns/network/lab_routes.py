@@ -3,27 +3,21 @@
 from dataclasses import replace
 
 from _mcast.analysis.observations.model import Remark
-from _mcast.engine.common.base import Emit
 from _mcast.plan.topology.static_routes import ABSENT_GATEWAY
-from _mcast.plan.types.model import Plan
+from ..lab_part import LabContext, LabPart
 from ..links.fabric import Fabric
-from ..recording.clock import Clock
 from .neighbours import StaticNeighbours
 
 
-class LabRoutes:
+class LabRoutes(LabPart):
     """The routes with which the routers of a lab reach the hosts behind other routers."""
 
-    def __init__(
-        self, plan: Plan, fabric: Fabric, neighbours: StaticNeighbours, clock: Clock, emit: Emit
-    ) -> None:
-        self._plan = plan
+    def __init__(self, lab: LabContext, fabric: Fabric, neighbours: StaticNeighbours) -> None:
+        super().__init__(lab)
         self._fabric = fabric
         self._neighbours = neighbours
-        self._clock = clock
-        self._emit = emit
         self._withdrawable = {
-            host.name for host in plan.routers if host.forwards and not host.keeps_unicast_routes
+            host.name for host in lab.plan.routers if host.forwards and not host.keeps_unicast_routes
         }
 
     def leave_to(self, host: str, program: str) -> None:

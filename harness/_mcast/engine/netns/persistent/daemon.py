@@ -17,12 +17,11 @@ from _mcast.engine.control import addresses
 from _mcast.engine.control.image_process import ImageProcess
 from _mcast.engine.control.messages import Message
 from _mcast.name_matching import format_names, resolve_name
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.live_steps import StepError
 from _mcast.plan.types.model import Action, ActionKind, Plan
+from ..lab_part import LabContext, LabPart
 from ..linux.namespaces import inside
 from ..network.devices import Devices
-from ..recording.clock import Clock
 from ..sandbox.node_power import NodePower
 from .control_connections import Answer, ControlServer
 from .live_limits import check_live_plan
@@ -30,26 +29,24 @@ from .live_timeline import LiveTimeline
 from .live_traffic import LiveTraffic
 
 
-class LabDaemon:
+class LabDaemon(LabPart):
     """Serves user requests for a running lab."""
 
     def __init__(
         self,
+        lab: LabContext,
         keep: PersistentLabSettings,
-        plan: Plan,
         devices: Devices,
-        loop: Loop,
-        clock: Clock,
         *,
         power: NodePower,
         on_entry: Callable[[str], None],
         allow_host_control: bool = False,
     ) -> None:
+        super().__init__(lab)
         self._allow_host_control = allow_host_control
         self._keep = keep
-        self._built = self._plan = plan
+        self._built = lab.plan
         self._devices = devices
-        self._clock = clock
         self._began_s = time.monotonic()
         self._scenario = keep.scenario
         self._on_end: Callable[[], None] | None = None
@@ -60,7 +57,7 @@ class LabDaemon:
         self._entered: set[str] = set()
         self._user = os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)
         self._visitors = ControlServer(
-            loop,
+            lab.loop,
             {
                 "about": self._status,
                 "enter": self._enter,

@@ -12,10 +12,9 @@ from typing import Any
 from _mcast.analysis.observations.model import Arrived, Record, Sent
 from _mcast.analysis.observations.schedule import first_due
 from _mcast.engine.common.base import Emit
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import Cast, Plan, PlanStream
-from ..recording.clock import Clock
+from ..lab_part import LabContext, LabPart
 from ..workloads.traffic import TrafficSockets
 
 _HISTORY_LENGTH = 10
@@ -101,24 +100,21 @@ class Deliveries:
         )
 
 
-class LiveTraffic:
+class LiveTraffic(LabPart):
     """Sends the streams of a plan on demand."""
 
     def __init__(
         self,
-        plan: Plan,
+        lab: LabContext,
         traffic: TrafficSockets,
         deliveries: Deliveries,
         members_of: Callable[[Address], dict[str, list[str]]],
-        loop: Loop,
-        clock: Clock,
     ) -> None:
-        self._streams = [stream for stream in plan.streams if stream.senders]
+        super().__init__(lab)
+        self._streams = [stream for stream in lab.plan.streams if stream.senders]
         self._traffic = traffic
         self._deliveries = deliveries
         self._members_of = members_of
-        self._loop = loop
-        self._clock = clock
         self._next: Counter[int] = Counter()
         """The lowest sequence number of each stream that has not been used here."""
         self._skipped: Counter[int] = Counter()

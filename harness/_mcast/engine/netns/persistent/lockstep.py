@@ -29,11 +29,10 @@ from _mcast.engine.common.programs import (
     WriteInput,
 )
 from _mcast.errors import HarnessError, RuleRejectedError
-from _mcast.net.sockets.loop import Loop
-from _mcast.plan.types.model import Action, Plan
+from _mcast.plan.types.model import Action
+from ..lab_part import LabContext, LabPart
 from ..linux.namespaces import inside
 from ..network.frames_in_transit import FramesInTransit
-from ..recording.clock import Clock
 from ..sandbox.node_power import NodePower
 from ..sandbox.supervisor import Supervisor
 from ..workloads.multicast_watch.watch import MulticastWatch
@@ -58,18 +57,16 @@ _MIN_PRECISE_STEP_S = 1e-6
 """The resolution of the time in a reply. A test would repeat a shorter request until the time changes."""
 
 
-class Lockstep:
+class Lockstep(LabPart):
     """Executes a test's requests on a settled lab. ``close`` kills the test's programs."""
 
     def __init__(  # noqa: PLR0913  the parts of a lab
         self,
-        plan: Plan,
+        lab: LabContext,
         power: NodePower,
         settings: ProgramSettings,
         networks: Mapping[str, int],
         executor: MakeExecutor,
-        loop: Loop,
-        clock: Clock,
         multicast: MulticastWatch,
         *,
         streams: LiveTraffic,
@@ -77,22 +74,20 @@ class Lockstep:
         accept_commands: Callable[[AcceptCommands, LiveTimeline], CommandRelay],
         on_daemon: Callable[[str, str], None],
     ) -> None:
+        super().__init__(lab)
         self._networks = networks
         self._streams = streams
         self._transit = transit
         self._accept_commands = accept_commands
         self._relay: CommandRelay | None = None
-        self._plan = plan
-        self._loop = loop
-        self._clock = clock
         self._multicast = multicast
         self._unseen: list[Record] = []
         """The program records that have been neither sent to the test nor checked by ``_has_happened``.
 
         In a real-time lab, programs can also produce output between requests.
         """
-        self._programs = Supervisor(power, settings, networks, loop, clock, self._observe, on_daemon)
-        self._timeline = LiveTimeline(executor, loop, clock, _raise)
+        self._programs = Supervisor(power, settings, networks, lab.loop, lab.clock, self._observe, on_daemon)
+        self._timeline = LiveTimeline(executor, lab.loop, lab.clock, _raise)
 
     def serve(
         self, controller: Controller, on_flush: Callable[[], None], on_reply: Callable[[], None]

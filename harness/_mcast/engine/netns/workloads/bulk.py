@@ -12,13 +12,12 @@ from random import Random
 from _mcast.analysis.observations.model import IdleBulkFlow, Remark
 from _mcast.engine.common.base import Emit
 from _mcast.engine.common.rate_queue import BulkFrames
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.bulk import FRAME_BITS, PACKET_BYTES, PlanBulk
 from _mcast.plan.types.impairment import format_bandwidth
-from _mcast.plan.types.model import Action, ActionKind, Plan
+from _mcast.plan.types.model import Action, ActionKind
+from ..lab_part import LabContext, LabPart
 from ..links.relay import Relay
 from ..linux.namespaces import Enter
-from ..recording.clock import Clock
 
 _TCP_HEADERS, _TCP_TIMESTAMPS, _UDP_HEADERS = 40, 12, 28
 _SEGMENTS_PER_WRITE = 2
@@ -34,13 +33,13 @@ _RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 _BUFFER = bytearray(1 << 20)
 
 
-class BulkFlow:
+class BulkFlow(LabPart):
     """The sockets at both ends of one bulk flow."""
 
-    def __init__(
-        self, plan: Plan, flow: PlanBulk, loop: Loop, clock: Clock, enter: Enter, relay: Relay
-    ) -> None:
-        self._flow, self._loop, self._clock, self._enter, self._relay = flow, loop, clock, enter, relay
+    def __init__(self, lab: LabContext, flow: PlanBulk, enter: Enter, relay: Relay) -> None:
+        super().__init__(lab)
+        plan = lab.plan
+        self._flow, self._enter, self._relay = flow, enter, relay
         self._random = Random(f"{plan.seed} {flow.name}")  # noqa: S311  must be reproducible
         self._tos = plan.dscp_of(flow.name) << 2
         receiver = plan.host(flow.receiver)

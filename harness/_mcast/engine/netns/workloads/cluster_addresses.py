@@ -24,7 +24,7 @@ class AddressWatch(LabPart):
     def __init__(self, lab: LabContext, tool: PlanCorosync, host: str, devices: Devices) -> None:
         super().__init__(lab)
         self._tool, self._host = tool, host
-        self._loop, self._clock, self._devices, self._emit = lab.loop, lab.clock, devices, lab.emit
+        self._devices = devices
         self._ports = dict(_find_ports(lab.plan, tool, host))
         self._states = dict.fromkeys(self._ports, ("", ""))
         self._is_scheduled = False

@@ -19,7 +19,6 @@ from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram, ad
 from _mcast.engine.common.probe_programs import KINDS, programs_of
 from _mcast.engine.common.probe_records import HostToolRecorder, ToolRecords
 from _mcast.net.sockets.groups import FAMILIES, InterfaceSelector, change_membership
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.wire.membership import Address
 from _mcast.plan.neighbours import may_change_addresses
 from _mcast.plan.types.actions import INTERFACE_ACTIONS
@@ -34,7 +33,6 @@ from ..lab_part import LabContext, LabPart
 from ..linux.interfaces import interface_of
 from ..linux.sockets import announce
 from ..network.devices import Devices
-from ..recording.clock import Clock
 from .builtin_node import BuiltinNode
 from .builtin_probe import BuiltinProbe
 from .cluster_addresses import AddressWatch
@@ -97,7 +95,7 @@ class Probes(LabPart):
         """The programs whose start has been scheduled."""
         self.when_booted: Callable[[str, Callable[[], None]], None] = lambda _, start: start()
         """Calls a function as soon as a node is no longer booting."""
-        self.early_joins = _EarlyJoins(plan, lab.loop, lab.clock, devices)
+        self.early_joins = _EarlyJoins(lab, devices)
 
     # --- phases -------------------------------------------------------------------------------------------
 
@@ -343,13 +341,11 @@ def _have_ended(parts: Iterable[Part]) -> bool:
 # first join.
 
 
-class _EarlyJoins:
+class _EarlyJoins(LabPart):
     """The temporary group memberships of cluster nodes that are about to start."""
 
-    def __init__(self, plan: Plan, loop: Loop, clock: Clock, devices: Devices) -> None:
-        self._plan = plan
-        self._loop = loop
-        self._clock = clock
+    def __init__(self, lab: LabContext, devices: Devices) -> None:
+        super().__init__(lab)
         self._devices = devices
         self._lead_s = _REPORT_TICKS * time.clock_getres(_CLOCK_MONOTONIC_COARSE)
         self._wanted: dict[float, list[tuple[str, Address]]] = {}

@@ -4,6 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from _mcast.engine.netns.lab_part import LabContext
 from _mcast.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
 from _mcast.plan.build import build_all
 
@@ -25,8 +26,12 @@ def test_overdue_datagrams_are_either_sent_or_counted_as_skipped(tmp_path, stall
     path.write_text(SCENARIO, encoding="utf-8")
     (plan,) = build_all(path)
     timers, datagrams, time = [], [], SimpleNamespace(now_s=0.0)
+    loop, clock = (
+        SimpleNamespace(call_at=lambda *timer: timers.append(timer)),
+        SimpleNamespace(speed=plan.speed, now=lambda: time.now_s, real=lambda at_s: at_s),
+    )
     streams = LiveTraffic(
-        plan,
+        LabContext(plan, loop, clock, lambda record: None),
         SimpleNamespace(
             send_one=lambda *datagram: datagrams.append(datagram),
             flush=lambda: None,
@@ -35,8 +40,6 @@ def test_overdue_datagrams_are_either_sent_or_counted_as_skipped(tmp_path, stall
         ),
         Deliveries(plan),
         lambda group: {},
-        SimpleNamespace(call_at=lambda *timer: timers.append(timer)),
-        SimpleNamespace(speed=plan.speed, now=lambda: time.now_s, real=lambda at_s: at_s),
     )
     streams.start(["beat"])
     timers.pop()[1]()  # the first datagram is sent on time
