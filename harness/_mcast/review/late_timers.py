@@ -1,22 +1,26 @@
-"""Vary a plan as if the timers of its Linux bridges expired late.
+"""Vary a plan as if the timers of its Linux bridges or hosts expired late.
 
 The kernel rounds a timer up to a granularity that grows with its interval (kernel/time/timer.c). The factors
 cover the default intervals of a bridge at 100 and 250 Hz.
 """
 
 import math
+from bisect import bisect
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from _mcast.net.protocols.snooping_config import SnoopingConfig
-from _mcast.plan.snooping_settings import change_linux_bridges
+from _mcast.plan.snooping_settings import change_linux_bridges, has_snooping
 from _mcast.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
-from _mcast.plan.types.model import Action, Plan
+from _mcast.plan.types.model import Action, ActionKind, Plan
 from _mcast.plan.types.native_tree import PortTimer
 from _mcast.scenario.profiles import DataPlane
 
 _LATE_QUERY = 1 + 1 / 24
 _LATE_TIMEOUT = 1 + 1 / 16
+_REPORTING = frozenset({ActionKind.JOIN, ActionKind.RESTART_NODE, ActionKind.LINK_UP, ActionKind.ADD_ADDRESS})
+_LAST_REPETITIONS_S = ((0.8, 1.2), (8.0, 10.7))
+"""The periods after a join in which a host can repeat its report, but few seeds or none let it do so."""
 
 
 def with_late_timers(plan: Plan) -> Iterator[tuple[str, Plan]]:
@@ -27,6 +31,15 @@ def with_late_timers(plan: Plan) -> Iterator[tuple[str, Plan]]:
     ):
         if (late := change_linux_bridges(plan, delay)) != plan:
             yield condition, late
+
+
+def with_late_repetitions(plan: Plan) -> Iterator[tuple[str, Plan]]:
+    """Yield a variation if only the latest repetition of a join can follow another step."""
+    times_s = sorted({action.at_s for action in plan.actions})
+    joins_s = (action.at_s for action in plan.actions if action.kind in _REPORTING)
+    periods = ((at_s + from_s, at_s + until_s) for at_s in joins_s for from_s, until_s in _LAST_REPETITIONS_S)
+    if has_snooping(plan) and any(bisect(times_s, start) < bisect(times_s, end) for start, end in periods):
+        yield "if a host repeats its report as late as possible", replace(plan, repeats_late=True)
 
 
 def with_late_forwarding(plan: Plan) -> Iterator[tuple[str, Plan]]:

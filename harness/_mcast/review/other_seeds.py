@@ -23,7 +23,7 @@ from _mcast.scenario.model import VariantRole
 from _mcast.verdict.counterexamples import as_counterexample
 from .bond_timing import with_other_negotiations, with_reversed_failovers
 from .continuation import queriers_of
-from .late_timers import with_late_forwarding, with_late_timers
+from .late_timers import with_late_forwarding, with_late_repetitions, with_late_timers
 from .table_limits import with_other_table_sizes
 from .variations import LAB_EXPECTATIONS
 
@@ -53,6 +53,7 @@ def find_failing_seeds(predicted: Outcome, history: History) -> Iterator[Assumpt
         yield from _try_seeds(predicted)
         yield from _try_variations(plan, with_late_timers(plan), "bridge-timer", _WIDEN)
     yield from _try_variations(plan, with_late_forwarding(plan), "bridge-timer", _WIDEN)
+    yield from _try_variations(plan, with_late_repetitions(plan), "response-time", _WIDEN)
     yield from _try_variations(plan, with_other_negotiations(predicted), "bond-return", _WIDEN)
     yield from _try_variations(plan, with_reversed_failovers(plan), "link-monitor", _WIDEN)
     yield from _try_variations(plan, _with_querier_orders(plan), "querier-order", _ONE_QUERIER)

@@ -103,3 +103,25 @@ timeline: [{{at: 21s, power_off: sw1}}]
 expect: [{{deliver: feed, {window}}}]
 """
     assert results(tmp_path, text) == expected
+
+
+@pytest.mark.parametrize(("up_s", "expected"), [(51, {"response-time"}), (52, {"PASSED"})])
+def test_no_seed_passes_because_a_join_is_repeated_before_a_link_returns(tmp_path, up_s, expected):
+    """The kernel rounds the delay of up to 1 s upwards, so the repetition can reach sw1."""
+    text = f"""
+scenario: A link returns just after a join
+duration: 90s
+network:
+  switches: {{sw1: {{profile: linux-bridge}}, sw2: {{profile: linux-bridge}}}}
+  routers: {{r1: {{on: sw1, querier: {{version: 3}}}}}}
+  nodes: {{src: {{on: sw1}}, rx: {{on: sw2}}}}
+  links: [[sw1, sw2]]
+traffic: {{feed: {{group: 239.1.1.1, senders: src, receivers: rx}}}}
+timeline:
+  - {{at: 42s, leave: {{node: rx, stream: feed}}}}
+  - {{at: 47s, link_down: [sw1, sw2]}}
+  - {{at: 50s, join: {{node: rx, stream: feed}}}}
+  - {{at: {up_s}s, link_up: [sw1, sw2]}}
+expect: [{{deliver: feed, from: 55s, result: none}}]
+"""
+    assert results(tmp_path, text) - {"FAILED"} == expected

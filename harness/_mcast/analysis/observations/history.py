@@ -6,10 +6,9 @@ does not depend on expectations.
 """
 
 from collections.abc import Iterable, Mapping
-from copy import copy
+from copy import copy, deepcopy
 from dataclasses import replace
 from functools import cached_property
-from itertools import chain, product
 
 from _mcast.plan.neighbours import resolved_in_earlier_release
 from _mcast.plan.types.model import Cast, Plan, PlanStream
@@ -306,11 +305,11 @@ class History:
         other = copy(self)
         other._flows = dict(self._flows)
         for stream in map(self.plan.stream, streams):
-            lost = {host: [due(stream, *period) for period in periods] for host, periods in outages.items()}
-            for key in product((stream.number,), stream.senders):
-                flow = self._flows[key]
-                heard, flooded = _without(flow.heard, lost), _without(flow.flooded, lost)
-                other._flows[key] = replace(flow, heard=heard, flooded=flooded)
+            for sender in stream.senders:
+                flow = other._flows[stream.number, sender] = deepcopy(self.flow(stream.number, sender))
+                for host, row in (*flow.heard.items(), *flow.flooded.items()):
+                    for start, end in (span for gap in outages.get(host, ()) for span in due(stream, *gap)):
+                        row[start:end] = bytes(len(row[start:end]))
         return other
 
     def contested(self, stream: int) -> Spans:
@@ -388,11 +387,3 @@ class History:
         """
         told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
         return tuple(record for record in self.impairments if record.at_s - record.late_s <= told_s)
-
-
-def _without(rows: dict[str, bytearray], lost: Mapping[str, list[Spans]]) -> dict[str, bytearray]:
-    rows = {host: row.copy() if host in lost else row for host, row in rows.items()}
-    for host, row in rows.items():
-        for start, end in chain.from_iterable(lost.get(host, ())):
-            row[start:end] = bytes(len(row[start:end]))
-    return rows

@@ -116,7 +116,7 @@ class SimulatedHost:
         self.is_native = not plan.emulated
         """Whether the host models the native Linux stack rather than an emulated stack."""
         machines = {
-            config.dialect: MembershipHost(config, chance, port=INTERFACE)
+            config.dialect: MembershipHost(config, chance, port=INTERFACE, repeats_late=network.repeats_late)
             for config in plan.emulated.values() or _linux(plan, network, speed)
         }
         self._igmp = machines.get(Dialect.IGMP)

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import replace
+from functools import partial
 from random import Random
 from typing import assert_never
 
@@ -34,6 +35,12 @@ _MIN_MLD_ROBUSTNESS = 2
 """The minimum MLD robustness variable that Linux adopts from a querier (MLD_QRV_DEFAULT)."""
 REPORT_DELAY_S = 0.025
 """The time that Linux takes to report a join or leave: two to three ticks at 100 Hz, its slowest clock."""
+_MAX_LATENESS_S = 0.64
+
+
+def latest_expiry_s(delay_s: float) -> float:
+    """Round a delay up like the kernel's timer wheel, whose granularity grows with the delay."""
+    return delay_s + min(delay_s / 8, _MAX_LATENESS_S)
 
 
 class MembershipHost:
@@ -57,6 +64,7 @@ class MembershipHost:
         "_query_interval_s",
         "_repeat",
         "_repeat_until_s",
+        "_repetition_delay_s",
         "_rng",
         "_robustness",
         "_timers",
@@ -65,9 +73,12 @@ class MembershipHost:
         "version",
     )
 
-    def __init__(self, config: HostConfig, chance: Random, *, port: str = "eth0") -> None:
+    def __init__(
+        self, config: HostConfig, chance: Random, *, port: str = "eth0", repeats_late: bool = False
+    ) -> None:
         self._config = config
         self._rng = chance
+        self._repetition_delay_s = latest_expiry_s if repeats_late else partial(chance.uniform, 0)
         self._port = port
         self._robustness = config.robustness
         self._query_interval_s = config.query_interval_s
@@ -335,7 +346,7 @@ class MembershipHost:
         if change.done:
             del self._changes[group]
         else:
-            delay_s = self._rng.uniform(0, self._config.unsolicited_v3_s)
+            delay_s = self._repetition_delay_s(self._config.unsolicited_v3_s)
             self._timers.set(change.timer, now + delay_s)
         return self._send_records(records)
 
@@ -553,7 +564,7 @@ class MembershipHost:
         known.spoke_last = True
         if known.repeats_left:
             known.repeats_left -= 1
-            delay_s = self._rng.uniform(0, self._config.unsolicited_v2_s)
+            delay_s = self._repetition_delay_s(self._config.unsolicited_v2_s)
             self._timers.set(known.answer, now + delay_s)
         version, report = known.said
         if version != self.version:

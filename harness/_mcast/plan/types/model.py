@@ -165,6 +165,8 @@ class Plan:
     """The host or bridge whose first query follows the other queriers' start. Only the review sets it."""
     queries_cross: bool = optional(False)
     """Whether simultaneous queries of two switches cross on their link. Only the review sets it."""
+    repeats_late: bool = optional(False)
+    """Whether hosts repeat their joins as late as possible. Only the review sets it."""
     replays_bonds: bool = optional(False)
     """Whether a lab carries out the planned reactions of all bonds. Only the review sets it."""
     tools: tuple[PlanTool, ...] = ()

@@ -12,7 +12,7 @@ from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
-from _mcast.net.protocols.host import REPORT_DELAY_S
+from _mcast.net.protocols.host import REPORT_DELAY_S, latest_expiry_s
 from ..host_load import longest_delay_s
 
 _REPETITION_S = {Dialect.IGMP: 10.0, Dialect.MLD: 30.0}
@@ -20,7 +20,6 @@ _REPETITION_S = {Dialect.IGMP: 10.0, Dialect.MLD: 30.0}
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
-_MAX_LATENESS_S = 0.64
 _NEGLIGIBLE_PROBABILITY = 0.001
 EXPIRIES = frozenset({CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED})
 TIME = attrgetter("at_s")
@@ -124,8 +123,7 @@ class ReportTimes:
         return report(at_s, at_s, at_s, repetition_s)
 
     def _with_lateness(self, delay_s: float) -> float:
-        """Round a delay up like the kernel's timer wheel, whose granularity grows with the delay."""
-        return delay_s if self._history.is_predicted else delay_s + min(delay_s / 8, _MAX_LATENESS_S)
+        return delay_s if self._history.is_predicted else latest_expiry_s(delay_s)
 
     @cached_property
     def _triggers(self) -> list[tuple[float, float]]:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from typing import assert_never
 
 from _mcast.analysis.observations.model import Record
@@ -86,7 +87,7 @@ class Lockstep(LabPart):
 
         In a real-time lab, programs can also produce output between requests.
         """
-        self._programs = Supervisor(power, settings, networks, lab.loop, lab.clock, self._observe, on_daemon)
+        self._programs = Supervisor(replace(lab, emit=self._observe), power, settings, networks, on_daemon)
         self._timeline = LiveTimeline(executor, lab.loop, lab.clock, _raise)
 
     def serve(

@@ -56,9 +56,7 @@ class ScheduledPrograms(LabPart):
         """The programs that have started since their host's last boot."""
         self._restarting: set[_Key] = set()
         """The programs whose next start leaves their files unchanged."""
-        self._supervisor = Supervisor(
-            power, settings, networks, lab.loop, lab.clock, self._observe, on_daemon
-        )
+        self._supervisor = Supervisor(replace(lab, emit=self._observe), power, settings, networks, on_daemon)
 
     def start(self) -> None:
         """Schedule the first start of the programs that start with their hosts."""

@@ -20,15 +20,13 @@ from _mcast.analysis.observations.program_records import (
     ProgramStarted,
     SignalIncomplete,
 )
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.programs import PROGRAM_VARIABLE, ProgramSettings, ProgramStartError, StartProgram
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.system_calls import memfd_create
 from _mcast.plan.types.model import Action, ActionKind
 from _mcast.plan.types.programs import ENDING_SIGNALS
 from _mcast.secrets import redact_command
 from _mcast.terminal import strip_controls
-from ..recording.clock import Clock
+from ..lab_part import LabContext, LabPart
 from .node_power import NodePower
 from .output import LineSplitter
 
@@ -95,7 +93,7 @@ class _Stream:
     is_timer_set: bool = False
 
 
-class Supervisor:
+class Supervisor(LabPart):
     """Starts, signals and observes the user programs of one lab. ``close`` kills all of them.
 
     ``on_daemon`` receives the host and the name of each program that is about to start in the background, and
@@ -104,20 +102,16 @@ class Supervisor:
 
     def __init__(
         self,
+        lab: LabContext,
         power: NodePower,
         settings: ProgramSettings,
         networks: Mapping[str, int],
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
         on_daemon: Callable[[str, str], None],
     ) -> None:
+        super().__init__(lab)
         self._on_daemon = on_daemon
         self._settings = settings
         self._networks = networks
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
         self._sandboxes = power.sandboxes
         self.power = power
         self._processes: list[_Process] = []

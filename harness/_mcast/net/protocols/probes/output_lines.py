@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 
 from _mcast.net.addresses import try_parse
 from .cast import AnswerCast
+from .program import AnswerStatistics
 
 _MS = 1000.0
 
@@ -62,23 +63,10 @@ class ParsedReply:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ParsedStatistics:
-    """A tool's final unicast or multicast statistics for one peer.
-
-    ``first`` is the sequence number of the first reply, if printed. Round-trip times are in seconds,
-    and are None if none were measured.
-    """
+class ParsedStatistics(AnswerStatistics):
+    """The statistics that a tool has printed for a peer. ``first`` is None unless the tool prints it."""
 
     peer: str
-    cast: AnswerCast
-    sent: int
-    received: int
-    duplicates: int = 0
-    first: int | None = None
-    least_s: float | None = None
-    mean_s: float | None = None
-    most_s: float | None = None
-    deviation_s: float | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

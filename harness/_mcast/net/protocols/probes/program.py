@@ -194,7 +194,7 @@ class AnswerReceived(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PeerStatistics(Event):
+class AnswerStatistics(Event):
     """A probe tool's final statistics for the unicast, multicast or broadcast answers from one peer.
 
     ``first`` is the sequence number of the first answer, or None if no answer arrived. ``received`` excludes
@@ -202,7 +202,6 @@ class PeerStatistics(Event):
     not measure them.
     """
 
-    peer: Address
     cast: AnswerCast
     sent: int
     received: int
@@ -212,6 +211,13 @@ class PeerStatistics(Event):
     mean_s: float | None = None
     most_s: float | None = None
     deviation_s: float | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PeerStatistics(AnswerStatistics):
+    """The statistics that a running probe tool has computed for a peer."""
+
+    peer: Address
 
     @property
     def loss(self) -> float:
