@@ -61,8 +61,8 @@ _REASONS = {
     "competing-senders": "the timing of competing senders decides which datagrams a full queue drops, and "
     "the expectation leaves too little margin for that",
     "lost-reports": "a link drops queries or reports at random",
-    "response-time": "hosts send reports after a random delay, which can move a change of the snooping "
-    "tables across a time in the expectation",
+    "response-time": "hosts send reports after a random delay, so the snooping tables can change "
+    "earlier or later than the expectation allows",
     "postponed-report": "each MLDv2 general query restarts the random delay of a Linux host, so frequent "
     "queries can postpone its report far beyond the max response time",
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "

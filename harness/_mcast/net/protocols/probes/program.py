@@ -194,7 +194,7 @@ class AnswerReceived(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AnswerStatistics(Event):
+class AnswerStatistics:
     """A probe tool's final statistics for the unicast, multicast or broadcast answers from one peer.
 
     ``first`` is the sequence number of the first answer, or None if no answer arrived. ``received`` excludes
@@ -214,7 +214,7 @@ class AnswerStatistics(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class PeerStatistics(AnswerStatistics):
+class PeerStatistics(AnswerStatistics, Event):
     """The statistics that a running probe tool has computed for a peer."""
 
     peer: Address
