@@ -8,6 +8,7 @@ errors are raised together.
 import math
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ..errors import ScenarioError
 from ..scenario.loader import LoadedVariant, examine
@@ -38,16 +39,19 @@ from .workloads.shared_sockets import check_ports, check_source_limits
 from .workloads.tool_runs import ended_by_s, finish_tools, plan_tools
 from .workloads.traffic import Streams, bulk_times, finish, plan_marks, plan_streams
 lazy from .reconfiguration.findings import with_findings
-lazy from .reconfiguration.states import PlannedStates, plan_states
-lazy from .reconfiguration.union import NetworkUnion
+lazy from .reconfiguration.states import plan_states
 lazy from .topology.port_model import build_port_model
-lazy from .types.connections import PlanConnections
-lazy from .types.expected import Expectation
-lazy from .types.images import PlanImage
-lazy from .types.native_tree import NativeTree
-lazy from .types.overlays import PlanVxlan
-lazy from .types.programs import PlanProgram
 lazy from .workloads.bulk import with_bulk
+
+if TYPE_CHECKING:
+    from .reconfiguration.states import PlannedStates
+    from .reconfiguration.union import NetworkUnion
+    from .types.connections import PlanConnections
+    from .types.expected import Expectation
+    from .types.images import PlanImage
+    from .types.native_tree import NativeTree
+    from .types.overlays import PlanVxlan
+    from .types.programs import PlanProgram
 
 MIN_MARGIN_S = 1.0
 """The minimum time, in seconds, that a run continues after the latest time mentioned in the scenario."""
@@ -321,6 +325,8 @@ def _plan_states(variant: LoadedVariant, origin: LoadedVariant, *, ipv6: bool) -
 
 
 def _merge_states(states: PlannedStates, at_start: PlannedNetwork) -> NetworkUnion:
+    from .reconfiguration.union import NetworkUnion  # noqa: PLC0415  most scenarios have no configure steps
+
     return NetworkUnion(replace(states.initial, network=at_start), states.transitions)
 
 

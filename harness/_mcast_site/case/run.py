@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from _mcast.assumptions import AssumptionCode
 from _mcast.errors import ExitCode, HarnessError
@@ -40,13 +40,16 @@ lazy from .configured_faults import with_configured_faults
 lazy from .faulty_lines import describe_faulty_lines
 lazy from .fix_procedure import with_procedure
 lazy from .incident.replay import replay_incident
-lazy from .incident.result import Replay
 lazy from .named_needs import doubt_unmet_flows
 lazy from .presentation.page import case_page
-lazy from .ranking import Ranking
 lazy from .replica.clearance import evaluate_rules
-lazy from .replica.replication import Replication, replicate
+lazy from .replica.replication import replicate
 lazy from .scenario_writer import ScenarioWriter
+
+if TYPE_CHECKING:
+    from .incident.result import Replay
+    from .ranking import Ranking
+    from .replica.replication import Replication
 
 _INTERRUPTED = "The lab was interrupted, so this diagnosis is a prediction of the rules and the model."
 _NO_FLOWS = "the model does not simulate the flows of other applications"

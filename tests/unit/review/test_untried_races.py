@@ -254,3 +254,21 @@ def test_lab_without_further_labs_withholds_only_the_pass_of_a_tool(needs_seeds)
     withheld = with_untried_seeds(replace(lab, review=Review(needs_other_seeds=needs_seeds)))
     lines = [item.line for item in withheld.counterexamples]
     assert lines == ([lab.plan.expectations[0].where.line] if needs_seeds else [])
+
+
+@pytest.mark.parametrize(("until_s", "is_withheld"), [(221, True), (219, False)])
+def test_leave_with_group_records_does_not_renew_a_shared_entry(until_s, is_withheld):
+    scenario = (
+        CHAIN.replace("class-c", "unmanaged")
+        .replace("n2: {{on: sw}}", "n2: {{on: desk}}")
+        .replace("linux-bridge", "class-c, membership_interval: 120s")
+        .replace("version: 2", "version: 3")
+    )
+    steps = f"{STOP}, {{at: 160s, leave: {{node: n3, stream: feed}}}}"
+    lab, history, _ = passing_lab(steps, f"to: n2, from: 200s, until: {until_s}s", scenario)
+    report = next(
+        item for item in history.switches.until("sw", 1) if getattr(item, "what", "") == "report v3"
+    )
+    records = (*with_renewals(predict(lab.plan).records), replace(report, at_s=160.02))
+    history = History(map(as_recorded_by_a_lab, records), lab.plan)
+    assert bool(list(find_untried_races(lab, history, None))) is is_withheld

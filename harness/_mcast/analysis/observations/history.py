@@ -56,7 +56,7 @@ from .probe_log import ToolLog
 from .program_log import ProgramLog
 from .program_records import ProgramRecord
 from .schedule import due, first_due, near
-from .spans import Spans, normalise
+from .spans import Periods, Spans, normalise
 from .switch_log import SwitchLog
 
 GUARD_REAL_S = 0.001
@@ -298,9 +298,7 @@ class History:
         )
         return other
 
-    def with_outages(
-        self, streams: Iterable[int], outages: Mapping[str, list[tuple[float, float]]]
-    ) -> History:
+    def with_outages(self, streams: Iterable[int], outages: Mapping[str, Periods]) -> History:
         """Return a copy in which each host loses the datagrams that some streams send in its outages."""
         other = copy(self)
         other._flows = dict(self._flows)

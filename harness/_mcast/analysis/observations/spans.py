@@ -38,18 +38,12 @@ def intersect[T: (int, float)](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T
 
 def subtract[T: (int, float)](left: _Ranges[T], right: _Ranges[T]) -> _Ranges[T]:
     """Return the parts of ``left`` that are not in ``right``."""
-    found: list[tuple[T, T]] = []
-    for start, end in left:
-        at = start
-        for out_start, out_end in right:
-            if out_end <= at or out_start >= end:
-                continue
-            if out_start > at:
-                found.append((at, out_start))
-            at = max(at, out_end)
-        if at < end:
-            found.append((at, end))
-    return tuple(found)
+    if not left or not right:
+        return left
+    excluded = normalise(right)
+    starts = [left[0][0]] + [end for _, end in excluded]
+    ends = [start for start, _ in excluded] + [left[-1][1]]
+    return intersect(left, normalise(zip(starts, ends, strict=True)))
 
 
 def size(spans: Spans) -> int:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Generator, Iterable
 from contextlib import closing
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from _mcast.errors import HarnessError, HostError
 from _mcast.plan.serialize.text import digest
@@ -13,7 +13,9 @@ from ..runner.limit_locations import check_supported
 from . import processes
 from .cache import Cache
 from .questions import BatchResult, Extractor, Task, answer, request_digest, task_key
-lazy from .dask_cluster import Cluster
+
+if TYPE_CHECKING:
+    from .dask_cluster import Cluster
 
 PlanFactory = Callable[[int], Plan | Task]
 """A function that builds the plan for a given index in a batch.

@@ -4,19 +4,23 @@ Backends do not evaluate expectations or produce verdicts. A backend calls ``emi
 becomes available, and always tears down everything it built.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Protocol
-lazy import socket
+from typing import TYPE_CHECKING, Protocol
 
 from _mcast.analysis.observations.model import Record
 from _mcast.plan.types.model import Plan
-lazy from _mcast.plan.live_steps import LiveScenario
 from .inspection import HostInspector
 from .real_switch import RealSwitch
-lazy from ..images.prepared import PreparedImage
-lazy from .programs import Controller, ProgramSettings
+
+if TYPE_CHECKING:
+    import socket
+    from collections.abc import Mapping
+
+    from _mcast.plan.live_steps import LiveScenario
+    from ..images.prepared import PreparedImage
+    from .programs import Controller, ProgramSettings
 
 Emit = Callable[[Record], None]
 

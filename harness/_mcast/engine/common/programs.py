@@ -11,16 +11,18 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from _mcast.errors import ExitCode, HarnessError, HostError
-lazy from _mcast.net.sockets.loop import Loop
-lazy from _mcast.plan.live_steps import LiveScenario
-lazy from _mcast.plan.types.model import Plan
 from .environment import fixed_variables, variables_named_by
 from .file_copies import FileEntry
 from .package_folders import PackageFolder, find_package_folders
-lazy from .inspection import HostInspector
+
+if TYPE_CHECKING:
+    from _mcast.net.sockets.loop import Loop
+    from _mcast.plan.live_steps import LiveScenario
+    from _mcast.plan.types.model import Plan
+    from .inspection import HostInspector
 
 DATE_VARIABLE = "MCAST_DATE"
 STALL_VARIABLE = "MCAST_STALL_LIMIT"

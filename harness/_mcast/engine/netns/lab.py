@@ -121,7 +121,7 @@ class Lab:
         self._power = NodePower(self._sandboxes, self._loop, plan.speed, plan.booted_nodes)
         self._follow_in_sandboxes: Callable[[Action], None] = self._power.follow
         """Applies an action to the sandboxes. The supervisor of the user's programs takes this task over."""
-        self._stalls = StallMonitor(self._loop, self._clock, emit)
+        self._stalls = StallMonitor(context)
         self._tools = self._make_tools() if plan.tools or plan.booted_nodes else None
         self._ears = QuerySniffers(context, devices.enter_host, on_all_hosts=options.controller is not None)
         self._reassembly = ReassemblyMonitor(context, devices.enter_host)

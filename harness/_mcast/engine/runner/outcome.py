@@ -8,6 +8,7 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from _mcast.analysis.verdicts.model import Status, Verdict, result_assumptions
 from _mcast.assumptions import Assumption, AssumptionCode
@@ -16,10 +17,12 @@ from _mcast.plan.types.model import Plan
 from _mcast.verdict import decide
 from _mcast.verdict.acceptance import Acceptance, subjects_of, unaccepted, used_entries
 from _mcast.verdict.counterexamples import is_counterexample
-lazy from _mcast.analysis.comparison.model import Comparison
 from .findings import Review
 from .program_checks import ALLOW_OPTION
 lazy from ..common.programs import TimeStalledError
+
+if TYPE_CHECKING:
+    from _mcast.analysis.comparison.model import Comparison
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

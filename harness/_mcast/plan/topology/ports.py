@@ -4,7 +4,7 @@ The ports of each switch are numbered in file order: first nodes, then routers, 
 """
 
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from _mcast.scenario.sections.network import Network
 from ..resolve import addresses
@@ -19,7 +19,9 @@ from .cables import Link, PortRequest, check_single_attachment, number_ports, re
 from .numbered_device import NumberedDevice
 from .numbering import NumberedDevices
 from .vlans import access
-lazy from .wires import Wire
+
+if TYPE_CHECKING:
+    from .wires import Wire
 
 Place = tuple[str, str]
 """A switch port, as a pair of the switch or VLAN name and the port name."""

@@ -9,7 +9,7 @@ import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from ipaddress import ip_address
 from itertools import pairwise, product
 from operator import attrgetter
@@ -55,6 +55,7 @@ class MemberEntries:
         updates = (item for item in events if isinstance(item, TableUpdate))
         self._tables = group_by(updates, attrgetter("table", "group"))
         self._modes = [item for item in events if isinstance(item, Mode)]
+        self._changes_s = sorted(map(TIME, (*self._modes, *self._tables.get(("querier", ""), ()))))
         self._flooding = _periods((mode.at_s, mode.unregistered == _FLOOD) for mode in self._modes)
         behaviours = [(0.0, switch.behaviour) for switch in plan.switches if switch.name == device]
         behaviours += [(action.at_s, action.behaviour) for action in plan.actions if action.target == device]
@@ -90,18 +91,20 @@ class MemberEntries:
         ports = group_by(self._tables.get(("member", group), ()), attrgetter("port"))
         return {port: self._bound(updates, has_others=len(ports) > 1) for port, updates in ports.items()}
 
-    def _cause(self, group: str, from_s: float, until_s: float) -> str:
-        """Return the most specific cause of an uncertain period."""
+    def _cause(self, group: str, periods: Periods) -> str:
+        """Return the most specific cause of some uncertain periods."""
         entries, timers = self.bounds(group), product(self._intervals_s.values(), self._queriers)
         reports = [report for bounds in entries.values() for report in bounds.reports]
-        overlapping = [item for item in reports if item.earliest_s < until_s and from_s < item.latest_s]
+        # A report overlaps a period if more periods have begun by its end than have ended by its start.
+        begun, ended = partial(bisect_right, periods, key=min), partial(bisect_right, periods, key=max)
+        overlapping = [report for report in reports if begun(report.latest_s) > ended(report.earliest_s)]
         if any(report.is_postponed for report in overlapping):
             return "postponed-report"
         if len(entries) > 1 and any(map(self._can_be_suppressed, overlapping)):
             return "suppression"
         if any(abs(time_s - item.query_interval_s) < item.max_response_s for time_s, item in timers):
             return "late-renewal"
-        is_flooding = len(entries) > 1 and intersect(((from_s, until_s),), self._flooding)
+        is_flooding = len(entries) > 1 and intersect(periods, self._flooding)
         return "expiry-order" if is_flooding and not overlapping else "response-time"
 
     @cached_property
@@ -165,8 +168,8 @@ class MemberEntries:
         if any(config.relay_reports_to is RelayTo.ALL for config in self._configs.values()):
             return True
         # A Linux bridge floods reports for one response time after it has learned of a querier.
-        changes_s = map(TIME, (*self._modes, *self._tables.get(("querier", ""), ())))
-        is_starting = any(report.earliest_s - self._response_s < at_s < report.latest_s for at_s in changes_s)
+        first = bisect_right(self._changes_s, report.earliest_s - self._response_s)
+        is_starting = first < bisect_left(self._changes_s, report.latest_s)
         return is_starting and any(config.floods_reports for config in self._configs.values())
 
 

@@ -7,10 +7,11 @@ which order hosts join. The rules in this module read the records of that one ru
 import math
 from collections.abc import Callable, Iterator
 from functools import cache, cached_property, partial
-from itertools import product
+from itertools import chain, product
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Mode, QueueLoad
+from _mcast.analysis.observations.spans import Periods
 from _mcast.assumptions import Assumption, AssumptionCode
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
@@ -56,6 +57,7 @@ _RECURRING = frozenset({"suppression", "postponed-report", "late-renewal"})
 """The causes that can interrupt a tool's traffic after each query, whatever the times of its expectation."""
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
+_MAX_TRACES = 200
 _REASONS = {
     "loss": "a link drops datagrams at random, and the expectation leaves too little margin for that",
     "competing-senders": "the timing of competing senders decides which datagrams a full queue drops, and "
@@ -321,26 +323,32 @@ class RandomOutcomes:
     ) -> Iterator[str]:
         """Yield the causes of the uncertain member entries that can reverse a pass."""
         subject = getattr(expectation, "subject", None)
-        pairs = cache(lambda: list(self._pairs(expectation, None)))
         deadlines_s = _deadlines_s(expectation, evaluated)
-        outages: dict[str, list[tuple[float, float]]] = {}
-        causes: dict[str, None] = {}
-        for place, from_s, until_s, cause in self._uncertain_periods(evaluated, domain):
-            if any(from_s < at_s < until_s for at_s in deadlines_s) or (not subject and cause in _RECURRING):
-                yield cause
-            times_s = max(from_s, evaluated.from_s), min(until_s, evaluated.until_s)
-            for host in self._receivers_behind(place, pairs(), times_s):
-                causes[cause] = None
-                outages.setdefault(host, []).append((from_s, until_s))
-        if subject is not None and causes:
-            worst_case = self._history.with_outages(subject.streams, outages)
-            if evaluate_expectation(worst_case, expectation).status is not Status.PASSED:
-                yield from causes
+        ports = list(self._uncertain_ports(evaluated, domain))
+        for _, periods, cause_of in ports:
+            crossed = (_overlapping(periods, at_s, at_s) for at_s in deadlines_s)
+            yield from map(cause_of, filter(None, crossed))
+            if subject is None and cause_of(periods) in _RECURRING:
+                yield cause_of(periods)
+        if subject is None or not ports:
+            return
+        pairs = list(self._pairs(expectation, None))
+        is_traced = len(pairs) * sum(len(periods) for _, periods, _ in ports) <= _MAX_TRACES
+        outages: dict[str, Periods] = {}
+        causes = []
+        for place, periods, cause_of in ports:
+            times_s = [min(max(at_s, evaluated.from_s), evaluated.until_s) for at_s in chain(*periods)]
+            hosts = self._receivers_behind(place, pairs, times_s if is_traced else [])
+            outages |= {host: outages.get(host, ()) + periods for host in hosts}
+            causes += [cause_of(periods)] if hosts else []
+        worst_case = self._history.with_outages(subject.streams, outages)
+        if evaluate_expectation(worst_case, expectation).status is not Status.PASSED:
+            yield from causes
 
-    def _uncertain_periods(
+    def _uncertain_ports(
         self, evaluated: Evaluated, domain: Domain
-    ) -> Iterator[tuple[tuple[str, str], float, float, str]]:
-        """Yield the place, the start, the end and the cause of each uncertain period of an evaluated port."""
+    ) -> Iterator[tuple[tuple[str, str], Periods, Callable[[Periods], str]]]:
+        """Yield each evaluated port that has uncertain periods, with a function that returns their cause."""
         devices = [name for name in domain.switches if _is_relevant(name, evaluated, domain)]
         for device, group in product((*devices, *domain.following_routers), sorted(map(str, domain.groups))):
             entries = self._members(device, domain.dialect, tuple(domain.queriers))
@@ -349,17 +357,14 @@ class RandomOutcomes:
             if device in evaluated.inspected:
                 ports = ((port, own.uncertain) for port, own in bounds.items())
             for port, periods in ports:
-                for from_s, until_s in periods:
-                    if evaluated.from_s < until_s and from_s < evaluated.until_s:
-                        yield (device, port), from_s, until_s, entries.cause(group, from_s, until_s)
+                if evaluated_periods := _overlapping(periods, evaluated.from_s, evaluated.until_s):
+                    yield (device, port), evaluated_periods, partial(entries.cause, group)
 
-    def _receivers_behind(
-        self, place: tuple[str, str], pairs: list[Pair], times_s: tuple[float, float]
-    ) -> set[str]:
-        """Return the hosts that may need a port. The path of a datagram can change between two times."""
+    def _receivers_behind(self, place: tuple[str, str], pairs: list[Pair], times_s: list[float]) -> set[str]:
+        """Return the hosts that need a port at some times. Without times, any receiver may need it."""
         if place in self._hosts_by_place:
             return {self._hosts_by_place[place]}
-        if len(pairs) > _MAX_TRACED_PAIRS or self._plan.routes or self._plan.vxlans:
+        if not times_s or self._plan.routes or self._plan.vxlans:
             return {pair.receiver for pair in pairs}
         found = set()
         for pair, at_s in product(pairs, times_s):
@@ -372,6 +377,10 @@ class RandomOutcomes:
     @cached_property
     def _hosts_by_place(self) -> dict[tuple[str, str], str]:
         return {(host.switch, host.port): host.name for host in self._plan.hosts}
+
+
+def _overlapping(periods: Periods, from_s: float, until_s: float) -> Periods:
+    return tuple((start_s, end_s) for start_s, end_s in periods if from_s < end_s and start_s < until_s)
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:

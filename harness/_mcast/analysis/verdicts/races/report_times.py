@@ -1,7 +1,7 @@
 """Find the period in which each report of a run could have arrived with another random delay."""
 
 import math
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from dataclasses import dataclass
 from functools import cached_property, partial
 from itertools import pairwise
@@ -40,6 +40,8 @@ class Report:
     latest_s: float
     repetition_s: float = 0.0
     is_postponed: bool = False
+    may_be_leave: bool = False
+    """Whether an unsolicited report has group records, and has not added the entry."""
 
 
 class ReportTimes:
@@ -75,11 +77,12 @@ class ReportTimes:
         received = sorted((item.at_s, item.what != self._newest) for item in messages)
         if not self._is_complete:
             received = received or [(update.at_s, False) for update in updates if update.present]
-            expiries_s = [item.at_s for item in updates if item.cause.kind in EXPIRIES]
+            expiries_s = [item.at_s for item in updates if item.cause.kind in EXPIRIES] + [math.inf]
             recorded = list(received)
             for query_s, delay_s in self._queries:  # each was answered, unless the entry expired too early
                 count = bisect_right(recorded, (query_s + delay_s, True))
-                if count and not any(query_s <= at_s < query_s + interval_s for at_s in expiries_s):
+                expiry_s = expiries_s[bisect_left(expiries_s, query_s)]
+                if count and expiry_s >= query_s + interval_s:
                     received.append((query_s + delay_s / 2, recorded[count - 1][1]))
         reports = []
         for at_s, is_older in sorted(received):
@@ -87,11 +90,12 @@ class ReportTimes:
             entry = updates[count - 1]
             # An older report does not renew a list of sources.
             if count and entry.present and not (is_older and entry.filter.startswith("include")):
-                reports.append(self._report(at_s, is_older=is_older))
+                may_be_leave = not is_older and entry.at_s < at_s - self.lag_s
+                reports.append(self._report(at_s, is_older=is_older, may_be_leave=may_be_leave))
         return reports
 
     def can_be_lost(self, report: Report, port: str, removed_s: float) -> bool:
-        """Return whether a removal, or a step that can affect the path, falls within a report's delay."""
+        """Return whether a report may not renew its entry, for example because a step changes its path."""
         steps, place = self._history.steps, (self._device, port)
         from_s = report.trigger_s + self.lag_s
         first, end = (bisect_right(steps, at_s, key=TIME) for at_s in (from_s, report.latest_s))
@@ -100,13 +104,13 @@ class ReportTimes:
             is_apart = place in self._places.values() or all(switch == self._device for switch, _ in places)
             if not places or place in places or not is_apart:
                 return True
-        return removed_s > from_s
+        return report.may_be_leave or removed_s > from_s
 
     @cached_property
     def _places(self) -> dict[str, tuple[str, str]]:
         return {host.name: (host.switch, host.port) for host in self._history.plan.hosts}
 
-    def _report(self, at_s: float, *, is_older: bool) -> Report:
+    def _report(self, at_s: float, *, is_older: bool, may_be_leave: bool) -> Report:
         repetition_s = self._with_lateness(_REPETITION_S[self._dialect] if is_older else 1.0)
         start_s, trigger_s = self._triggers[bisect_right(self._triggers, (max(at_s, 0.0), math.inf)) - 1]
         report, is_delayed = partial(Report, at_s, is_older), at_s > trigger_s + self.lag_s
@@ -119,8 +123,8 @@ class ReportTimes:
             latest_s = max(ends_s.values()) + postponement_s
             return report(open_s[0], open_s[-1], latest_s, is_postponed=postponement_s > self._longest_s)
         if is_delayed and at_s <= trigger_s + repetition_s + self.lag_s:
-            return report(start_s, trigger_s, trigger_s + repetition_s)
-        return report(at_s, at_s, at_s, repetition_s)
+            return report(start_s, trigger_s, trigger_s + repetition_s, may_be_leave=may_be_leave)
+        return report(at_s, at_s, at_s, repetition_s, may_be_leave=may_be_leave)
 
     def _with_lateness(self, delay_s: float) -> float:
         return delay_s if self._history.is_predicted else latest_expiry_s(delay_s)

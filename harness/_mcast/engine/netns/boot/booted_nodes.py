@@ -120,7 +120,7 @@ class BootedNodes(LabPart):
 
     def _boot(self, node: str) -> None:
         self._boots[node] += 1
-        system = BootedSystem(node, self._boots[node], self._loop, self._clock, self._emit)
+        system = BootedSystem(self._lab, node, self._boots[node])
         self._systems[node] = system
         self._clusters[node] = [CorosyncJournal(*found) for found in self._tools.clusters_on(node)]
         self._power.booting.setdefault(node, [])

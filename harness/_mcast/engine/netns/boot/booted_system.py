@@ -6,29 +6,25 @@ from collections.abc import Callable
 from contextlib import ExitStack, suppress
 
 from _mcast.analysis.observations.boots import BootError, BootErrorKind, JournalLine
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.programs import StartProgram
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.system_calls import pidfd_send_signal
-from ..recording.clock import Clock
+from ..lab_part import LabContext, LabPart
 from ..sandbox.sandboxes import Sandboxes
 from ..workloads.probe_process import OutputLines
 from .system_files import LAST_UNIT
 from .systemd_journal import BOOT_SCRIPT, BootLog, JournalEntry, LoggedError, parse_entry
 
 
-class BootedSystem:
+class BootedSystem(LabPart):
     """One boot of a node. ``close`` stops observing it, and is safe to call in any state."""
 
-    def __init__(self, node: str, number: int, loop: Loop, clock: Clock, emit: Emit) -> None:
+    def __init__(self, lab: LabContext, node: str, number: int) -> None:
+        super().__init__(lab)
         self.node = node
         self.number = number
         self.has_stopped_units = False
         self.stays_off = False
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
-        self._began_s = loop.now()
+        self._began_s = lab.loop.now()
         self._log = BootLog()
         self._errors: dict[LoggedError, BootError] = {}
         self._stack = ExitStack()

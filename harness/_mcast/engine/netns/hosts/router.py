@@ -9,7 +9,6 @@ import socket
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.host_queriers import QuerierRole
 from _mcast.errors import LabError
 from _mcast.net.protocols.dialect import Dialect
@@ -17,14 +16,14 @@ from _mcast.net.protocols.effects import Effect, Send
 from _mcast.net.protocols.querier_config import QuerierConfig
 from _mcast.net.sockets.bpf import CONTROL_FRAMES
 from _mcast.net.sockets.groups import sockaddr
-from _mcast.net.sockets.loop import Alarm, Loop
+from _mcast.net.sockets.loop import Alarm
 from _mcast.net.sockets.packet import Tap
 from _mcast.net.wire import ethernet, ipv4, ipv6
 from _mcast.net.wire.membership import Address
 from _mcast.plan.types.model import PeerKind, Plan, PlanHost
+from ..lab_part import LabContext, LabPart
 from ..linux.interfaces import interface_of
 from ..linux.sockets import index_of, open_raw_sender
-from ..recording.clock import Clock
 from ..recording.journal import LabJournal
 
 WIRE_RESPONSE_S = {Dialect.IGMP: 0.1, Dialect.MLD: 0.02}
@@ -61,33 +60,31 @@ def advertised_intervals(plan: Plan, speed: float) -> dict[Address, list[float]]
     return found
 
 
-class RouterQuerier:
+class RouterQuerier(LabPart):
     """Drives one IGMP or MLD querier state machine. Must be created inside the router's namespace."""
 
     def __init__(
         self,
+        lab: LabContext,
         router: PlanHost,
-        loop: Loop,
-        clock: Clock,
-        emit: Emit,
         role: QuerierRole,
         *,
         dialect: Dialect = Dialect.IGMP,
         may_have_rules: bool = False,
     ) -> None:
+        super().__init__(lab)
         querier = router.querier.get(dialect)
         if querier is None:
             msg = f"{router.name} has no {dialect.name} querier"
             raise LabError(msg)
         self._dialect = dialect
-        self._loop = loop
-        self._journal = LabJournal(router.name, clock, emit)
+        self._journal = LabJournal(router.name, lab.clock, lab.emit)
         self._interface = interface_of(router)
         self._role = role
-        config = clamp_last_member_interval(querier.config.scaled(clock.speed))
-        self._machine = role.create(config, self._interface, clock.speed)
+        config = clamp_last_member_interval(querier.config.scaled(lab.clock.speed))
+        self._machine = role.create(config, self._interface, lab.clock.speed)
         self._router = router
-        self._alarm = Alarm(loop, lambda due_s: self._carry_out(self._machine.tick(due_s)))
+        self._alarm = Alarm(lab.loop, lambda due_s: self._carry_out(self._machine.tick(due_s)))
         # The stack would replace an unspecified source address.
         self._uses_stack = may_have_rules and not querier.config.address.is_unspecified
         self._may_be_blocked = router.has_linux_state or bool(router.firewall)

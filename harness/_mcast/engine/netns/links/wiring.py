@@ -7,12 +7,14 @@ not depend on the implementation, because it enters namespaces by descriptor and
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from _mcast.plan.topology.static_routes import StaticRoute
 from _mcast.plan.types.bonds import BondOptions
 from ..linux.interfaces import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
-lazy from ..linux.host_ipv6 import HostIPv6
+
+if TYPE_CHECKING:
+    from ..linux.host_ipv6 import HostIPv6
 
 BRIDGE = "br0"
 """The name of the bridge in every switch."""

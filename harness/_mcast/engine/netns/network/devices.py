@@ -146,7 +146,7 @@ class Devices(LabPart):
         if not self._plan.booted_nodes:
             self._cables.relay.forward_for(self._cables.lacp_delay_s)
         self._trees.converge(self._cables.relay.forward_for)
-        self.helpers.create(self._emit, runs_programs=self.runs_programs)
+        self.helpers.create(runs_programs=self.runs_programs)
         for router in self._plan.routers:
             self._follow_commands(router.name)
         self._wait_for_addresses(self._plan.hosts)

@@ -7,7 +7,6 @@ reports after a bond failover, and multicast routers.
 from collections.abc import Container
 
 from _mcast.analysis.observations.model import UserspaceRouting
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.host_queriers import QuerierRole
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.plan.settings.hosts import mld_version
@@ -34,7 +33,7 @@ class HostHelpers(LabPart):
         self.routers: MulticastRouters | None = None
         self._forgers: dict[str, Forger] = {}
 
-    def create(self, emit: Emit, *, runs_programs: bool = False) -> None:
+    def create(self, *, runs_programs: bool = False) -> None:
         """Create the helpers that the plan needs. With ``runs_programs``, any host may get a firewall."""
         plan, loop, clock = self._plan, self._loop, self._clock
         self.routers = MulticastRouters(plan, loop, self._enter)
@@ -57,7 +56,7 @@ class HostHelpers(LabPart):
                     may_have_rules = runs_programs or host.owner in plan.linux_hosts
                     role = QuerierRole(name, plan.routes, self.routers.update_members)
                     self.queriers[dialect, name] = RouterQuerier(
-                        host, loop, clock, emit, role, dialect=dialect, may_have_rules=may_have_rules
+                        self._lab, host, role, dialect=dialect, may_have_rules=may_have_rules
                     )
                 if host.emulated:
                     self.emulated[name] = EmulatedHost(host, loop, clock, plan.seed)
@@ -69,7 +68,7 @@ class HostHelpers(LabPart):
             if action.kind is ActionKind.FORGE:
                 self.forger(action.target)
         for name in self.routers.in_userspace:
-            emit(UserspaceRouting(at_s=0.0, host=name))
+            self._emit(UserspaceRouting(at_s=0.0, host=name))
 
     def links_up(self, ports: Container[End]) -> None:
         """Notify the queriers of the hosts on some switch ports that their links have come up."""

@@ -8,13 +8,11 @@ import math
 from collections.abc import Callable, Container, Mapping
 
 from _mcast.analysis.observations.model import LOGGED_PAUSE, STALL, HostDisturbance, Record
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.processor_watch import StallLog
 from _mcast.engine.node_programs.isolation import is_virtual_time
-from _mcast.net.sockets.loop import Loop
 from _mcast.plan.types.model import Action, ActionKind
 from _mcast.scenario.source.duration import format_elapsed
-from .clock import Clock
+from ..lab_part import LabContext, LabPart
 from .program_watch import ProgramWatch
 
 _SAMPLE_PERIOD_S = 0.05
@@ -22,13 +20,11 @@ _SAMPLE_PERIOD_PER_PROCESS_S = 0.002
 """The lower bound that keeps the sampling of a large lab to about 2% of one processor."""
 
 
-class StallMonitor:
+class StallMonitor(LabPart):
     """Emits a ``HostDisturbance`` for each stall."""
 
-    def __init__(self, loop: Loop, clock: Clock, emit: Emit) -> None:
-        self._loop = loop
-        self._clock = clock
-        self._emit = emit
+    def __init__(self, lab: LabContext) -> None:
+        super().__init__(lab)
         self._is_real_time = not is_virtual_time()
         self._processors: StallLog | None = None
         self._programs: ProgramWatch | None = None

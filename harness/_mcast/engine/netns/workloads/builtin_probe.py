@@ -10,13 +10,12 @@ from _mcast.engine.common.probe_records import HostToolRecorder
 from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
 from _mcast.net.sockets.driver import Driver
 from _mcast.net.sockets.groups import InterfaceSelector
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.packet import grow_buffer
 from _mcast.net.wire.membership import Address
+from ..lab_part import LabContext, LabPart
 from ..linux.interfaces import bring_up_loopback
 from ..linux.sockets import overflows
 from ..network.devices import Devices
-from ..recording.clock import Clock
 
 _OVERFLOW_CHECK_PERIOD = 10
 """The number of checks for dropped datagrams between two reads of the namespace's UDP buffer overflow
@@ -26,7 +25,7 @@ Reading the counter requires file access, so most checks skip the counter.
 """
 
 
-class BuiltinProbe:
+class BuiltinProbe(LabPart):
     """Runs one built-in probe program on a lab host.
 
     Control the program with ``open``, ``start`` and ``interrupt``. ``close`` is safe to call in any state.
@@ -34,17 +33,15 @@ class BuiltinProbe:
 
     def __init__(
         self,
+        lab: LabContext,
         hosted: ScheduledProgram,
         address: Address,
         account: HostToolRecorder,
-        loop: Loop,
-        clock: Clock,
         devices: Devices,
     ) -> None:
+        super().__init__(lab)
         self._hosted = hosted
         self._account = account
-        self._loop = loop
-        self._clock = clock
         self._devices = devices
         self._address = address
         self._driver: Driver | None = None

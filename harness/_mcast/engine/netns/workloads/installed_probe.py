@@ -12,17 +12,15 @@ from functools import partial
 
 from _mcast.analysis.observations.model import Remark, ToolCrashed
 from _mcast.analysis.observations.program_log import format_status
-from _mcast.engine.common.base import Emit
 from _mcast.engine.common.daemon_messages import DaemonMessages
 from _mcast.engine.common.host_programs import ProgramRole, ScheduledProgram
 from _mcast.engine.common.priority import run_below_lab
 from _mcast.engine.common.probe_programs import KINDS, installed_program
 from _mcast.engine.common.probe_records import HostToolRecorder
 from _mcast.net.protocols.probes.program import OutputLine, ProbeExited
-from _mcast.net.sockets.loop import Loop
 from _mcast.net.sockets.memberships import read_table
+from ..lab_part import LabContext, LabPart
 from ..network.devices import Devices
-from ..recording.clock import Clock
 from .probe_output import ToolOutput
 from .probe_process import SandboxAccess, ToolProcess
 
@@ -30,7 +28,7 @@ EXIT_TIMEOUT_S = 3.0
 """How long an interrupted program may take to exit before it is killed."""
 
 
-class InstalledProbe:
+class InstalledProbe(LabPart):
     """Runs one installed probe program as a process on a lab host.
 
     Control the program with ``start`` and ``interrupt``. ``close`` is safe to call in any state.
@@ -38,14 +36,13 @@ class InstalledProbe:
 
     def __init__(
         self,
+        lab: LabContext,
         hosted: ScheduledProgram,
         argv: tuple[str, ...],
         account: HostToolRecorder,
-        loop: Loop,
-        clock: Clock,
         devices: Devices,
-        emit: Emit,
     ) -> None:
+        super().__init__(lab)
         self._argv = argv
         self._name = argv[0]
         self.sandbox: Callable[[], int] | None = None
@@ -63,10 +60,7 @@ class InstalledProbe:
         tcp_port = installed_program(account.tool).tcp_port(account.tool)
         self._port = tcp_port or dict(account.tool.ports).get(hosted.host)
         self._protocol = "tcp" if tcp_port else "udp"
-        self._loop = loop
-        self._clock = clock
         self._devices = devices
-        self._emit = emit
         self._process: ToolProcess | None = None
         self._is_interrupted = False
         self._deliberate_exits = installed_program(account.tool).deliberate_exits

@@ -137,13 +137,13 @@ class Probes(LabPart):
             if KINDS[type(tool)].is_service and group is not None and group.is_multicast:
                 self.early_joins.add(hosted.host, group, hosted.start_s)
             if watch is None:
-                return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
-            node = BuiltinNode(hosted, address, account, self._loop, self._clock, devices)
+                return BuiltinProbe(self._lab, hosted, address, account, devices)
+            node = BuiltinNode(self._lab, hosted, address, account, devices)
             node.watch = watch
             return node
         with devices.enter_host(hosted.host):
             argv = scheduled_command_line(self._plan, tool, hosted)
-        probe = InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
+        probe = InstalledProbe(self._lab, hosted, argv, account, devices)
         if isinstance(tool, PlanCorosync) or self._plan.host_at(hosted.host, hosted.start_s).image:
             probe.sandbox = partial(self._sandbox_of, hosted.host)
         return probe
