@@ -1,9 +1,11 @@
 """A prediction lists an assumption if a lab could fail the same expectation, and only then."""
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
+from _mcast.analysis.explanation import explain
 from _mcast.analysis.verdicts.model import Status
 from _mcast.assumptions import AssumptionCode
 from _mcast.engine.runner.predict import predict
@@ -580,3 +582,41 @@ def test_random_loss_is_an_assumption_of_a_probe_without_margin(most, causes):
 def test_event_near_any_bound_of_a_cluster_is_an_assumption(expectation):
     verdict = verdict_of(one_switch(), CLUSTER, f"cluster: ring, {expectation}", "{at: 10s, partition: n3}")
     assert races(verdict) == ["event-time"]
+
+
+def test_static_entry_does_not_depend_on_its_reports():
+    network = one_switch("profile: class-c, membership_interval: 20s, static_groups: {239.1.1.1: [n2, n3]}")
+    assert random_causes(verdict_of(network, STREAM, "deliver: s, result: all")) == []
+
+
+@pytest.mark.parametrize(("start", "causes"), [("21s", ["response-time"]), ("23s", [])])
+def test_extra_delay_of_an_emulated_host_extends_the_response_time(start, causes):
+    network = one_switch(f"profile: class-c, {QUERIER}", "host: {extra_delay: 5s}")
+    timeline = "{at: 12s, link_down: n3}, {at: 13s, link_up: n3}"
+    verdict = verdict_of(network, STREAM, f"deliver: s, to: n3, from: {start}, result: all", timeline)
+    assert random_causes(verdict) == causes
+
+
+def test_uncertain_entry_off_the_path_of_the_datagrams_is_no_assumption():
+    """The ring makes every link a possible path, but b receives the stream from a."""
+    network = (
+        f"switches: {{a: {{profile: class-c, {QUERIER}}}, b: {{profile: class-c}}, c: {{profile: class-c}}}}, "
+        "links: [[a, b], [a, c], [b, c]], spanning_tree: on, nodes: {n1: {on: a}, n2: {on: b}, n3: {on: c}}"
+    )
+    timeline = "{at: 5s, link_down: [a, c]}, {at: 6s, link_up: [a, c]}"
+    assert random_causes(verdict_of(network, STREAM, "deliver: s, to: n2, result: all", timeline)) == []
+
+
+def test_number_of_traces_does_not_grow_with_the_uncertain_periods(monkeypatch):
+    traces = Mock(wraps=explain)
+    monkeypatch.setattr("_mcast.analysis.verdicts.races.random_outcomes.explain", traces)
+    querier = "querier: {query_interval: 400ms, startup_interval: 400ms, max_response: 300ms}"
+    network = (
+        f"switches: {{a: {{profile: class-c, {querier}}}, b: {{profile: class-d}}}}, links: [[a, b]], "
+        "nodes: {n1: {on: a}, rx: {count: 12, on: b}}"
+    )
+    stream = STREAM.replace("[n2, n3]", "rx")
+    timeline = "{at: 2s, flap: {link: [a, b], down: 100ms, up: 700ms, times: 58}}"
+    verdict = verdict_of(network, stream, "deliver: s, result: {loss: {at_most: 99%}}", timeline)
+    assert verdict.status is Status.PASSED
+    assert traces.call_count <= 400

@@ -291,7 +291,7 @@ def test_received_messages_are_recorded():
     bench = HostBench()
     frame = igmp.igmp_frame(Query(), source_mac=OTHER_MAC, source=OTHER)
     assert bench.host.receive(frame, 0.0) == [
-        MessageSeen(what="query", port="eth0", source=OTHER, group=None)
+        MessageSeen(what="query", port="eth0", source=OTHER, group=None, max_response_s=10.0)
     ]
 
 

@@ -291,5 +291,7 @@ def test_sent_and_received_messages_are_recorded():
     machine = router()
     sent = machine.start(0.0)
     heard = machine.receive("eth0", frame(membership.Leave(group=GROUP)), 1.0)
-    assert sent[1] == MessageSeen(what="query", port="", source=SWITCH, group=None, sent=True)
+    assert sent[1] == MessageSeen(
+        what="query", port="", source=SWITCH, group=None, sent=True, max_response_s=10.0
+    )
     assert heard[0] == MessageSeen(what="leave", port="eth0", source=LOWER, group=GROUP)

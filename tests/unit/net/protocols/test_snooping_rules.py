@@ -384,7 +384,9 @@ def test_topology_change_query_from_zero_address_triggers_no_election():
     """RFC 4541 section 2.1.1 (4): from 0.0.0.0, out of every port (Dell)."""
     bench = Bench(on_topology_change=TopologyChange.QUERY, mac=SWITCH_MAC)
     effects = bench.switch.topology_change(1.0)
-    assert effects[0] == MessageSeen(what="query", port="", source=ZERO, group=None, sent=True)
+    assert effects[0] == MessageSeen(
+        what="query", port="", source=ZERO, group=None, sent=True, max_response_s=10.0
+    )
     assert sent(effects) == [
         (port, membership.Query(version=2, max_response_s=10.0)) for port in ("p1", "p2", "p3", "p4")
     ]
