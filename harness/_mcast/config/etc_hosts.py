@@ -7,6 +7,7 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NamedTuple
 
 from _mcast.algorithms import group_by
+from _mcast.net.addresses import try_parse
 
 HOSTS_FILE = "/etc/hosts"
 
@@ -25,12 +26,8 @@ def parse_hosts(lines: Iterable[str]) -> Iterator[HostsEntry]:
     """Parse /etc/hosts or the output of ``getent hosts``. A line without a valid address is skipped."""
     for number, line in enumerate(lines, 1):
         first, *names = line.partition("#")[0].lower().split() or [""]
-        try:
-            address = ip_address(first)
-        except ValueError:
-            continue
-        for name in names:
-            yield HostsEntry(name, address, number)
+        if (address := try_parse(ip_address, first)) is not None:
+            yield from (HostsEntry(name, address, number) for name in names)
 
 
 def effective_entries(lines: Iterable[str]) -> dict[tuple[str, int], HostsEntry]:

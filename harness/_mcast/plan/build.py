@@ -6,11 +6,12 @@ errors are raised together.
 """
 
 import math
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ..errors import ScenarioError
+from ..errors import Problem, ScenarioError
 from ..scenario.loader import LoadedVariant, examine
 from ..scenario.source.duration import text as seconds
 from .checks.expectations import Expectations
@@ -113,16 +114,22 @@ def build_all(path: Path, *, text: str | None = None) -> tuple[Plan, ...]:
 def build_variants(path: Path, *, text: str | None = None) -> tuple[tuple[LoadedVariant, Plan], ...]:
     """Like ``build_all``, but return each variant together with its plan."""
     loaded, found = examine(path, text=text)
-    problems = list(found)
+    return tuple(zip(loaded.variants, build_each(loaded.variants, build, list(found)), strict=True))
+
+
+def build_each(
+    variants: Iterable[LoadedVariant], planner: Callable[[LoadedVariant], Plan], problems: list[Problem]
+) -> tuple[Plan, ...]:
+    """Plan each variant. Raises a single ScenarioError with ``problems`` and the errors of all variants."""
     plans: list[Plan] = []
-    for variant in loaded.variants:
+    for variant in variants:
         try:
-            plans.append(build(variant))
+            plans.append(planner(variant))
         except ScenarioError as error:
             problems.extend(error.problems)
     if problems:
         raise ScenarioError(tuple(problems))
-    return tuple(zip(loaded.variants, plans, strict=True))
+    return tuple(plans)
 
 
 def build(

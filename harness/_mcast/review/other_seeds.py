@@ -3,6 +3,7 @@
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import pairwise, product
 
 from _mcast.analysis.observations.history import History
@@ -85,9 +86,7 @@ def needs_other_seeds(lab: Outcome, history: History, predicted: Outcome) -> boo
 def with_untried_seeds(lab: Outcome) -> Outcome:
     """Withhold the passes of programs and tools that need other seeds, in a lab that cannot be repeated."""
     reason = "random delays can decide this expectation, and a held lab or a real switch tries only one seed"
-    untried = (
-        item for item in lab.verdicts if lab.review.needs_other_seeds and _is_about_software(lab, item)
-    )
+    untried = filter(partial(_is_about_software, lab), lab.verdicts) if lab.review.needs_other_seeds else ()
     found = (as_counterexample(random_outcome(lab.plan, item, reason, "repetition")) for item in untried)
     return replace(lab, review=replace(lab.review, doubts=(*lab.review.doubts, *found)))
 

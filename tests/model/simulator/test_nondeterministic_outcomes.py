@@ -600,8 +600,9 @@ def test_extra_delay_of_an_emulated_host_extends_the_response_time(start, causes
 def test_uncertain_entry_off_the_path_of_the_datagrams_is_no_assumption():
     """The ring makes every link a possible path, but b receives the stream from a."""
     network = (
-        f"switches: {{a: {{profile: class-c, {QUERIER}}}, b: {{profile: class-c}}, c: {{profile: class-c}}}}, "
-        "links: [[a, b], [a, c], [b, c]], spanning_tree: on, nodes: {n1: {on: a}, n2: {on: b}, n3: {on: c}}"
+        f"switches: {{a: {{profile: class-c, {QUERIER}}}, b: {{profile: class-c}}, "
+        "c: {profile: class-c}}, links: [[a, b], [a, c], [b, c]], spanning_tree: on, "
+        "nodes: {n1: {on: a}, n2: {on: b}, n3: {on: c}}"
     )
     timeline = "{at: 5s, link_down: [a, c]}, {at: 6s, link_up: [a, c]}"
     assert random_causes(verdict_of(network, STREAM, "deliver: s, to: n2, result: all", timeline)) == []

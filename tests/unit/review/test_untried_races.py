@@ -1,5 +1,6 @@
 """The races that withhold the pass of a lab whose network the model cannot reproduce."""
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -272,3 +273,19 @@ def test_leave_with_group_records_does_not_renew_a_shared_entry(until_s, is_with
     records = (*with_renewals(predict(lab.plan).records), replace(report, at_s=160.02))
     history = History(map(as_recorded_by_a_lab, records), lab.plan)
     assert bool(list(find_untried_races(lab, history, None))) is is_withheld
+
+
+def test_immediate_answer_to_the_query_of_a_returning_link_is_still_random():
+    scenario = re.sub(r"  routers: .*\n", "", SCENARIO).replace("linux-bridge", "linux-bridge, querier: on")
+    lab, _, _ = passing_lab(OUTAGE, "from: 71s", scenario)
+    records = list(predict(lab.plan).records)
+    answer_s = min(
+        item.at_s for item in records if getattr(item, "what", "") == "report v2" and item.at_s > 60
+    )
+    records = [
+        replace(item, at_s=60.02) if getattr(item, "at_s", 0) == answer_s else item for item in records
+    ]
+    plan = planned(OUTAGE, "from: 69s", lab.plan.seed, scenario)[1]
+    lab = replace(lab, plan=plan, verdicts=(replace(lab.verdicts[0], expectation=plan.expectations[0]),))
+    history = History(map(as_recorded_by_a_lab, with_renewals(records)), plan)
+    assert [item.parameter("cause") for item in find_untried_races(lab, history, None)] == ["response-time"]

@@ -12,7 +12,7 @@ import click
 from _mcast.engine.runner import backends
 from _mcast.engine.runner.captures import parse_port, resolve_ports
 from _mcast.errors import ArgumentError, Problem, ScenarioError
-from _mcast.plan.build import build, build_all
+from _mcast.plan.build import build, build_all, build_each
 from _mcast.plan.types.model import Plan
 from _mcast.scenario.file_names import SUFFIX
 from _mcast.scenario.loader import LoadedVariant, examine, files
@@ -75,20 +75,8 @@ def variants(arguments: tuple[str, ...], names: tuple[str, ...]) -> tuple[Loaded
 
 
 def plans(chosen: tuple[LoadedVariant, ...], overrides: Overrides) -> tuple[Plan, ...]:
-    """Build the plans of the given scenario variants.
-
-    Raises a single ScenarioError that lists the errors of all variants.
-    """
-    built: list[Plan] = []
-    problems: list[Problem] = []
-    for variant in chosen:
-        try:
-            built.append(overrides.apply(build(overrides.mark_explicit(variant))))
-        except ScenarioError as error:
-            problems.extend(error.problems)
-    if problems:
-        raise ScenarioError(tuple(problems))
-    return tuple(built)
+    """Build the plans of some variants. Raises a single ScenarioError that lists the errors of all."""
+    return build_each(chosen, lambda variant: overrides.apply(build(overrides.mark_explicit(variant))), [])
 
 
 def warn(found: Iterable[Plan]) -> None:

@@ -13,6 +13,7 @@ from _mcast.analysis.observations.model import Igmp, TableUpdate
 from _mcast.net.protocols.causes import CauseKind
 from _mcast.net.protocols.dialect import Dialect
 from _mcast.net.protocols.host import REPORT_DELAY_S, latest_expiry_s
+from _mcast.plan.types.model import ActionKind
 from ..host_load import longest_delay_s
 
 _REPETITION_S = {Dialect.IGMP: 10.0, Dialect.MLD: 30.0}
@@ -20,6 +21,10 @@ _REPETITION_S = {Dialect.IGMP: 10.0, Dialect.MLD: 30.0}
 
 This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
 """
+_QUERY_STEPS = (ActionKind.START_QUERIER, ActionKind.CONFIGURE, ActionKind.TOPOLOGY_CHANGE)
+_CARRIER_STEPS = (ActionKind.LINK_UP, ActionKind.RESTART_SWITCH, ActionKind.POWER_ON)
+_QUIET_STEPS = {Dialect.IGMP: _QUERY_STEPS + _CARRIER_STEPS, Dialect.MLD: _QUERY_STEPS}
+"""The steps that can trigger a query, but after which no host reports without being queried."""
 _NEGLIGIBLE_PROBABILITY = 0.001
 EXPIRIES = frozenset({CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED})
 TIME = attrgetter("at_s")
@@ -132,7 +137,10 @@ class ReportTimes:
     @cached_property
     def _triggers(self) -> list[tuple[float, float]]:
         """The periods in which a host can report without a query: the start, steps and programs' joins."""
-        periods = [(0.0, 0.0), *((step.at_s, step.at_s + step.late_s) for step in self._history.steps)]
+        actions, quiet = self._history.plan.actions, _QUIET_STEPS[self._dialect]
+        quiet_s = set(map(TIME, actions)) - {action.at_s for action in actions if action.kind not in quiet}
+        steps = (step for step in self._history.steps if step.at_s not in quiet_s)
+        periods = [(0.0, 0.0), *((step.at_s, step.at_s + step.late_s) for step in steps)]
         slack_s = self.lag_s + longest_delay_s(self._history, math.inf)  # a report triggers the next sample
         for log in self._history.multicast.values():
             for before, sample in pairwise((log.sample_at(-math.inf), *log.samples)):
