@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
-from itertools import pairwise, product
+from itertools import filterfalse, pairwise, product
 
 from _mcast.analysis.observations.history import History
 from _mcast.analysis.observations.model import Igmp
@@ -69,8 +69,8 @@ def find_untried_races(lab: Outcome, history: History, predicted: Outcome | None
     """
     selector = Selector(history)
     tried = {item.expectation: item.assumptions for item in predicted.verdicts} if predicted else {}
-    for verdict in lab.verdicts:
-        for race in () if _is_about_software(lab, verdict) else selector.random_outcomes(verdict.expectation):
+    for verdict in filterfalse(partial(_is_about_software, lab), lab.verdicts):
+        for race in selector.random_outcomes(verdict.expectation):
             cause = race.parameter("cause")
             if cause not in _DECIDED_BY_KERNEL and race not in tried.get(verdict.expectation, ()):
                 yield as_counterexample(random_outcome(lab.plan, verdict, race.reason, cause))

@@ -138,8 +138,9 @@ def _classes(*tools: type[PlanTool]) -> dict[str, type]:
 
 
 def _field_classes(owner: type) -> Iterator[type]:
-    for hint in typing.get_type_hints(owner).values() if is_dataclass(owner) else ():
-        yield from _named(hint)
+    if is_dataclass(owner):
+        for hint in typing.get_type_hints(owner).values():
+            yield from _named(hint)
 
 
 def _named(hint: Any) -> Iterator[type]:

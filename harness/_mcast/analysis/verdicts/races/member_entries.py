@@ -77,8 +77,10 @@ class MemberEntries:
         """Yield each port with the periods in which the delays decide whether it forwards a group."""
         entries = self.bounds(group)
         uncertain = normalise(period for bounds in entries.values() for period in bounds.uncertain)
+        if not uncertain and not self._unobserved:
+            return
         routers = group_by(self._tables.get(("router-port", ""), ()), attrgetter("port"))
-        for port in ports if uncertain or self._unobserved else ():
+        for port in ports:
             own = entries.get(port, Bounds())
             periods = subtract(own.uncertain, self._flooding)
             if any(other != port for other in entries):  # their entries end the flooding of the group

@@ -32,9 +32,8 @@ class ConnectionProbes(LabPart):
         self._paths = {entry.name: [_path(entry, *pair) for pair in entry.pairs] for entry in self._entries}
         self._namespaces = namespaces
         self._remaining_s = {at_s for entry in self._entries for at_s in entry.times_s}
-        self._evaluated_s = {
-            item.at_s for item in lab.plan.expectations if isinstance(item, ExpectConnections)
-        }
+        expectations = lab.plan.expectations
+        self._evaluated_s = {item.at_s for item in expectations if isinstance(item, ExpectConnections)}
         self._active: dict[float, Probes] = {}
 
     def start(self) -> None:
